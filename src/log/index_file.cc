@@ -41,12 +41,14 @@ Result<void> IndexFile::load() {
     size_t low = 0, high = in_file_;
     Bytes entry(entry_size_);
     while (low < high) {
-      const size_t middle = low + (high - low) / 2;
+      // The last entry is tried first, because a file that was closed cleanly has no zeros.
+      const size_t middle = high == in_file_ ? high - 1 : low + (high - low) / 2;
       TRY_VOID(file_->read_at(middle * entry_size_, entry));
       if (all_zero(entry)) high = middle;
       else low = middle + 1;
     }
     if (low != in_file_) file_is_longer_ = true;
+    else if (in_file_ > 0) remember_last_in_file(entry);
     in_file_ = low;
   }
   loaded_ = true;

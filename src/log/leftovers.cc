@@ -37,8 +37,10 @@ bool may_be_leftover(const io::DirectoryEntry& entry) {
 
 }  // namespace
 
-Result<std::vector<io::DirectoryEntry>> remove_leftovers(io::FileSystem& files, const std::string& directory) {
-  TRY(auto entries, files.list(directory));
+Result<std::vector<io::DirectoryEntry>> remove_leftovers(io::FileSystem& files, const std::string& directory, std::vector<io::DirectoryEntry> entries) {
+  if (entries.empty()) {
+    TRY(entries, files.list(directory));
+  }
   if (std::ranges::none_of(entries, may_be_leftover)) return entries;
   int64_t first_cleaned = INT64_MAX;
   std::set<std::string> names;

@@ -13,7 +13,7 @@
 
 namespace castellan::log {
 
-// Returns what the folder holds afterwards.
-Result<std::vector<io::DirectoryEntry>> remove_leftovers(io::FileSystem& files, const std::string& directory);
+// Returns what the folder holds afterwards. It lists the folder unless `entries` has its listing.
+Result<std::vector<io::DirectoryEntry>> remove_leftovers(io::FileSystem& files, const std::string& directory, std::vector<io::DirectoryEntry> entries);
 
 }  // namespace castellan::log

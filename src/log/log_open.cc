@@ -17,7 +17,7 @@ namespace castellan::log {
 
 Result<std::unique_ptr<Log>> Log::open(io::FileSystem& files, std::string directory, const LogConfig& config,
                                        const OpenOptions& options) {
-  TRY_VOID(files.make_directories(directory));
+  if (options.listing.empty()) TRY_VOID(files.make_directories(directory));
   std::unique_ptr<Log> log(new Log(files, std::move(directory), config));
   const auto recovered = log->recover(options);
   if (options.sync_failed != nullptr && log->folder().sync_failed()) *options.sync_failed = true;
@@ -27,7 +27,7 @@ Result<std::unique_ptr<Log>> Log::open(io::FileSystem& files, std::string direct
 }
 
 Result<void> Log::recover(const OpenOptions& options) {
-  TRY(const auto entries, remove_leftovers(folder().files(), folder().directory()));
+  TRY(const auto entries, remove_leftovers(folder().files(), folder().directory(), options.listing));
   const int64_t marked_start = find_start_mark(entries);
   if (marked_start >= 0 && marked_start <= options.log_start_offset && !options.is_reopened)
     TRY_VOID(remove_start_mark(folder()));

@@ -50,6 +50,8 @@ struct OpenOptions {
   std::vector<DamagedRange> known_damage;
   // Once it is set, a scan ends with OPERATION_NOT_ATTEMPTED.
   const std::atomic<bool>* cancelled = nullptr;
+  // The caller may pass the folder's entries, if it has just listed them.
+  std::vector<io::DirectoryEntry> listing;
 };
 
 }  // namespace castellan::log

@@ -20,6 +20,10 @@ bool is_segment(const io::DirectoryEntry& entry) {
 
 }  // namespace
 
+bool has_entry(std::span<const io::DirectoryEntry> listing, std::string_view name) {
+  return std::ranges::binary_search(listing, name, {}, &io::DirectoryEntry::name);
+}
+
 bool is_partition_folder(const io::FileSystem& files, const std::string& folder) {
   if (files.exists(io::join(folder, partition_metadata_name))) return true;  // much cheaper than a listing
   const auto entries = files.list(folder);

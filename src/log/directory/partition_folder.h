@@ -16,6 +16,8 @@ namespace castellan::log {
 // has taken over. Such a copy lacks the last records.
 inline constexpr std::string_view incomplete_copy_mark = "castellan.incomplete-copy";
 
+bool has_entry(std::span<const io::DirectoryEntry> listing, std::string_view name);
+
 // It has a partition.metadata, a leader-epoch-checkpoint or a file of a segment. One that cannot be read counts as a
 // partition's, so that it is named and not passed over.
 bool is_partition_folder(const io::FileSystem& files, const std::string& folder);

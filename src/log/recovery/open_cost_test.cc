@@ -53,6 +53,30 @@ TEST_F(OpenCost, an_open_lists_the_folder_once_and_neither_writes_nor_syncs) {
   EXPECT_EQ(LeaderEpochCache::read(bench_.files, bench_.path(leader_epochs_name))->latest(), (EpochEntry{2, 1000}));
 }
 
+TEST_F(OpenCost, a_clean_open_uses_the_callers_listing_and_opens_each_file_once) {
+  auto log = open_and_count({.clean_shutdown = true});
+  append(*log, 1, 1);
+  ASSERT_TRUE(log->close());
+  const auto listing = bench_.files.list(bench_.directory).value();
+  log = open_and_count({.clean_shutdown = true, .recovery_point = 10, .listing = listing});
+  EXPECT_EQ(counts_[Operation::list], 0);
+  EXPECT_EQ(counts_[Operation::open], std::ssize(listing));
+  EXPECT_FALSE(log->integrity().begin_verify(1 << 20));
+}
+
+TEST_F(OpenCost, a_small_segment_with_a_changed_record_is_not_taken_for_verified) {
+  auto log = open_and_count({.clean_shutdown = true});
+  append(*log, 1, 1);
+  ASSERT_TRUE(log->close());
+  const auto file = log->segments().active().file().value();
+  ASSERT_TRUE(file->write_at(record::batch_header_size, as_bytes("xx")));
+  log = open_and_count({.clean_shutdown = true, .recovery_point = 10});
+  auto task = log->integrity().begin_verify(1 << 20).value();
+  task.run();
+  ASSERT_TRUE(log->integrity().finish_verify(task));
+  EXPECT_EQ(log->integrity().damaged_ranges().size(), 1U);
+}
+
 // While a log directory is behind, a reactor cannot read a file that is not open.
 TEST_F(OpenCost, a_prepared_append_reads_no_file) {
   auto log = open_and_count({.clean_shutdown = true});

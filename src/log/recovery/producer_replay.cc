@@ -35,8 +35,9 @@ Result<void> ProducerReplay::check_cancelled() const {
   return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the recovery of {} was cancelled", log_.folder.directory());
 }
 
-Result<void> ProducerReplay::replay_all() {
+Result<void> ProducerReplay::replay_all(bool is_tail_intact) {
   TRY(const int64_t from, load_snapshot(log_.segments.end_offset()));
+  if (is_tail_intact && from == log_.segments.end_offset()) return {};
   for (auto at = log_.segments.holding(from); at != log_.segments.end(); ++at) TRY_VOID(replay_segment(at, from));
   return {};
 }

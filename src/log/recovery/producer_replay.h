@@ -21,8 +21,8 @@ class ProducerReplay {
   ProducerReplay(LogParts& log, WallTime now, int64_t known_end, const std::atomic<bool>* cancelled = nullptr)
       : log_(log), now_(now), known_end_(known_end), cancelled_(cancelled) {}
 
-  // Replays up to the log's end.
-  Result<void> replay_all();
+  // Replays up to the log's end. If the caller has found the tail intact, a snapshot at the end needs no read of it.
+  Result<void> replay_all(bool is_tail_intact = false);
   // Replays up to that segment. After a repair the snapshot may be old, and its open transactions are checked.
   Result<void> replay_up_to(SegmentSet::Iterator first, bool is_repaired);
 

@@ -170,7 +170,7 @@ Result<void> Recovery::find_damage() {
 
 Result<void> Recovery::load_producers() {
   if (plan_.scan_from) return {};
-  return ProducerReplay(log_, options_.now, log_.segments.end_offset()).replay_all();
+  return ProducerReplay(log_, options_.now, log_.segments.end_offset()).replay_all(is_tail_verified_);
 }
 
 Result<void> Recovery::finish() {

@@ -44,6 +44,7 @@ class Recovery {
   // --- scan.cc
   Result<std::optional<OffsetIndex::Entry>> trusted_index_end(Segment& segment);
   Result<SegmentScanner> tail_scanner(const Segment& segment, const io::File& file, uint64_t position) const;
+  Result<bool> verify_small_segment(Segment& segment, const io::File& file) const;
   Result<void> walk_tail();
   Result<void> scan_segments();
   Result<void> scan(SegmentSet::Iterator at);
@@ -60,6 +61,7 @@ class Recovery {
   EpochRecovery epochs_;
   ProducerReplay producers_;
   int64_t known_end_ = 0;
+  bool is_tail_verified_ = false;
   std::map<int64_t, SegmentReading> scanned_;      // by base offset
   std::vector<std::pair<int64_t, BadBytes>> bad_;  // with the base offset. They are added when the log's end is known.
 };

@@ -13,6 +13,9 @@ namespace castellan::log {
 
 namespace {
 
+// The walk of the tail reads about as much of any segment.
+constexpr uint64_t small_segment_bytes = 8 << 10;
+
 BatchPlace place_of(const SegmentScanner& scanner, const record::BatchView& batch) {
   return {scanner.position(), static_cast<uint32_t>(batch.size()), batch.base_offset(), batch.last_offset(),
           batch.max_timestamp()};
@@ -45,6 +48,7 @@ Result<std::optional<OffsetIndex::Entry>> Recovery::trusted_index_end(Segment& s
 
 // The recovery point of a clean shutdown is the log's end. If the headers go beyond it, the last one may be damaged.
 Result<SegmentScanner> Recovery::tail_scanner(const Segment& segment, const io::File& file, uint64_t position) const {
+  if (is_tail_verified_) return segment.scan(file, position, ScanDepth::timestamps);
   const int64_t recovery_point = options_.recovery_point;
   SegmentScanner headers = segment.scan(file, position, ScanDepth::headers);
   bool after_gap = false;
@@ -63,6 +67,19 @@ Result<SegmentScanner> Recovery::tail_scanner(const Segment& segment, const io::
                         ScanDepth::checksums);
 }
 
+// It spares the background verification another open and two changes of thread. Anything unusual is left to that.
+Result<bool> Recovery::verify_small_segment(Segment& segment, const io::File& file) const {
+  if (!log_.config.is_partition || segment.size() > small_segment_bytes) return false;
+  SegmentScanner scanner = segment.scan(file, 0, ScanDepth::checksums);
+  SegmentReading reading{.next_offset = segment.base_offset()};
+  TRY_VOID(scanner.for_each([&](const record::BatchView& batch) { reading.add(scanner, batch); }));
+  if (!scanner.bad().empty() || reading.has_gaps || reading.next_offset != options_.recovery_point) return false;
+  segment.set_needs_verification(false);
+  segment.note_verified(0, segment.size());
+  segment.set_digest(reading.digest);
+  return true;
+}
+
 // After a clean shutdown only the batches behind the last index entry are walked, by their headers.
 Result<void> Recovery::walk_tail() {
   const auto last = log_.segments.last();
@@ -77,6 +94,7 @@ Result<void> Recovery::walk_tail() {
     TRY_VOID(segment.begin_rebuild());
   }
   const OffsetIndex::Entry indexed = trusted.value_or(OffsetIndex::Entry{last->first - 1, 0});
+  TRY(is_tail_verified_, verify_small_segment(segment, *file));
   TRY(SegmentScanner scanner, tail_scanner(segment, *file, indexed.position));
   std::vector<EpochEntry> epochs;
   for (;;) {

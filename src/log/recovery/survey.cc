@@ -46,7 +46,10 @@ Result<Findings> survey(LogParts& log, std::span<const io::DirectoryEntry> entri
     if (!base || entry.is_directory) continue;
     const std::string_view suffix = std::string_view(entry.name).substr(entry.name.find('.'));
     if (suffix == log_suffix) {
-      TRY(auto segment, Segment::open(folder.files(), folder.directory(), *base, false, now.milliseconds));
+      // Only the last segment stays open, because each recovery reads it.
+      if (log.segments.count() > 0) log.segments.active().let_go();
+      TRY(auto segment, Segment::open_and_hold(folder.files(), folder.directory(), *base, false, now.milliseconds));
+      if (segment->size() == 0) segment->let_go();
       findings.segments[*base] = segment->size();
       log.segments.insert(std::move(segment));
     } else if (suffix == index_suffix || suffix == time_index_suffix) {

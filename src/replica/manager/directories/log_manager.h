@@ -52,6 +52,8 @@ class LogManager {
   struct Placement {
     Directory* directory = nullptr;
     std::string refusal;  // why the partition must stay offline, if it must
+    // The folder's entries, if it is the only one and has the right topic id. They spare the open many file operations.
+    std::vector<io::DirectoryEntry> listing;
   };
   // `assigned` is what the metadata says. The result is empty if no online directory has a folder.
   Result<Placement> find_folder(const Partition& partition, DirectoryId assigned);
@@ -59,7 +61,9 @@ class LogManager {
   Placement choose_directory(const Partition& partition, DirectoryId assigned, bool old);
   // For a replica that this broker does not have yet. It is not kept over a restart.
   void prefer_directory(log::TopicPartition name, std::string path);
-  // Restores a lost topic id, and forgets what the checkpoints say of an earlier partition of that name.
+  // Writes the folder's topic id again if it is lost.
+  Result<void> restore_topic_id(const Partition& partition, const Directory& directory);
+  // Forgets what the checkpoints say of an earlier partition of that name.
   Result<void> prepare_to_open(const Partition& partition, Directory& directory);
   Result<std::unique_ptr<log::Log>> create_log(const Partition& partition, Directory& directory,
                                                const log::LogConfig& config);

@@ -48,12 +48,15 @@ Result<LogManager::Placement> LogManager::find_folder(const Partition& partition
   std::string refusal;
   const auto name = partition.topic_partition();
   std::vector<Directory*> found;
+  std::vector<io::DirectoryEntry> listing;
   for (auto& directory : directories_.all()) {
     if (!directory->online()) continue;
     const auto folder = directory->state->folder_path(name);
     TRY(const bool is_present, has_folder(context_.files, *directory->state, partition));
     if (!is_present) continue;
-    if (!log::is_partition_folder(context_.files, folder)) {
+    // The open meets an error of the listing again, and reports it.
+    auto entries = context_.files.list(folder).value_or(std::vector<io::DirectoryEntry>{});
+    if (!log::has_entry(entries, log::partition_metadata_name) && !log::is_partition_folder(context_.files, folder)) {
       if (log::is_empty_folder(context_.files, folder)) {
         found.push_back(directory.get());
       } else {
@@ -72,9 +75,12 @@ Result<LogManager::Placement> LogManager::find_folder(const Partition& partition
       set_aside(*directory, name, fmt::format("belongs to topic id {}, which is gone", **topic_id));
     } else {
       found.push_back(directory.get());
+      if (topic_id && *topic_id) listing = std::move(entries);
     }
   }
   if (found.empty()) return Placement{.refusal = refusal};
+  if (found.size() == 1 && !listing.empty() && !log::has_entry(listing, log::incomplete_copy_mark))
+    return Placement{.directory = found.front(), .listing = std::move(listing)};
   TRY_VOID(drop_incomplete_copies(partition, assigned, found));
   if (found.empty()) {
     return Placement{.refusal =
@@ -124,10 +130,9 @@ void LogManager::prefer_directory(log::TopicPartition name, std::string path) {
   preferred_directories_[std::move(name)] = std::move(path);
 }
 
-Result<void> LogManager::prepare_to_open(const Partition& partition, Directory& directory) {
+Result<void> LogManager::restore_topic_id(const Partition& partition, const Directory& directory) {
   auto& files = context_.files;
-  const auto name = partition.topic_partition();
-  const auto folder = directory.state->folder_path(name);
+  const auto folder = directory.state->folder_path(partition.topic_partition());
   if (const auto topic_id = log::read_partition_metadata(files, folder); !topic_id || !*topic_id) {
     if (!topic_id && io::is_shortage(topic_id.error())) return unexpected(topic_id.error());
     // Lost or unreadable: the metadata supplies the id, since the name fits and there is no other claim to it.
@@ -141,9 +146,14 @@ Result<void> LogManager::prepare_to_open(const Partition& partition, Directory& 
     logging::server.warn("{}/{} is {}; written anew with topic id {} of the metadata", folder,
                          log::partition_metadata_name, topic_id ? "missing" : "not readable", partition.id().topic);
   }
+  return {};
+}
+
+Result<void> LogManager::prepare_to_open(const Partition& partition, Directory& directory) {
+  const auto name = partition.topic_partition();
   // Made, but a crash came before its first record: what checkpoints say is of an earlier one of that name.
   if (!directory.state->made(partition.id().topic, partition.index())) {
-    TRY(const bool never_used, log::has_never_had_records(files, folder));
+    TRY(const bool never_used, log::has_never_had_records(context_.files, directory.state->folder_path(name)));
     const auto known = directory.state->open_options(name, {});
     if (never_used &&
         std::max({known.recovery_point, known.log_start_offset, known.high_watermark, known.compacted_end}) > 0)

@@ -68,9 +68,10 @@ void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDi
     partitions_.resignations().report(partition, directory.id);
 }
 
-Result<void> LogOpener::open(Partition& partition, LogDirectories::Directory& directory,
-                             const image::Partition& metadata) {
+Result<void> LogOpener::open(Partition& partition, LogManager::Placement found, const image::Partition& metadata) {
+  LogDirectories::Directory& directory = *found.directory;
   place(partition, directory);
+  if (found.listing.empty()) TRY_VOID(logs_.restore_topic_id(partition, directory));
   TRY_VOID(logs_.prepare_to_open(partition, directory));
   const auto options = open_options(directory, partition, metadata);
   // The entry in memory equals the one in the file until the partition has had a log.
@@ -78,7 +79,8 @@ Result<void> LogOpener::open(Partition& partition, LogDirectories::Directory& di
   if (!partition.reopening()) partition.set_reopening(std::make_shared<Reopening>());
   partition.reopening()->options = options;
   const auto folder = directory.state->folder_path(partition.topic_partition());
-  if (const auto marked = read_loss_mark(context_, folder)) partition.step(Replica::FolderMissing{*marked});
+  if (const auto marked = read_loss_mark(context_, folder, found.listing))
+    partition.step(Replica::FolderMissing{*marked});
   if (is_relied_on(context_.node_id, metadata)) {
     // A running broker does not register again, so a replica that has lost records must resign.
     if (has_started()) partition.reopening()->expected_end = options.recovery_point;
@@ -88,7 +90,8 @@ Result<void> LogOpener::open(Partition& partition, LogDirectories::Directory& di
   }
   std::unique_ptr<log::Log> opened;
   if (options.clean_shutdown) {
-    TRY(opened, open_folder(*partition.reopening(), context_.files, folder, partitions_.log_config_of(partition)));
+    TRY(opened, open_folder(*partition.reopening(), context_.files, folder, partitions_.log_config_of(partition),
+                            std::move(found.listing)));
     note_loss(partition, metadata, opened->log_end_offset(), options.recovery_point);
     if (!opened->segments().lacks_indexes() && opened->log_end_offset() >= partition.reopening()->expected_end) {
       serve(partition, std::move(opened), directory);
@@ -142,8 +145,8 @@ Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Pa
   };
   if (auto reason = why_not_served(partition)) return refused(std::move(*reason));
   const auto assigned = metadata.directory_of(context_.node_id);
-  TRY(const auto found, logs_.find_folder(partition, assigned));
-  if (found.directory) return open(partition, *found.directory, metadata);
+  TRY(auto found, logs_.find_folder(partition, assigned));
+  if (found.directory) return open(partition, std::move(found), metadata);
   if (!found.refusal.empty()) return refused(found.refusal);
   const auto eligibility = eligibility_of(context_.node_id, metadata);
   const auto note_missing = [&](const partition::MissingFolder& missing) {
@@ -168,8 +171,9 @@ Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Pa
     if (needs_restart) way_out = "Restart this broker, so that no election waits for this replica";
     return refused(fmt::format("its folder {} is lost. {}", directory->state->folder_path(name), way_out));
   }
-  auto [directory, refusal] = logs_.choose_directory(partition, assigned, old);
-  if (!directory) return refused(std::move(refusal));
+  LogManager::Placement chosen = logs_.choose_directory(partition, assigned, old);
+  auto* directory = chosen.directory;
+  if (!directory) return refused(std::move(chosen.refusal));
   if (old) note_missing(decide_missing_folder(eligibility, false));
   if (partition.replica().folder() != Replica::Folder::deferred) return create(partition, *directory);
   place(partition, *directory);

@@ -39,7 +39,7 @@ class LogOpener {
   log::OpenOptions open_options(const LogDirectories::Directory& directory, const Partition& partition,
                                 const image::Partition& metadata) const;
   Result<void> try_open_or_create(Partition& partition, const image::Partition& metadata, bool old);
-  Result<void> open(Partition& partition, LogDirectories::Directory& directory, const image::Partition& metadata);
+  Result<void> open(Partition& partition, LogManager::Placement found, const image::Partition& metadata);
   // Creates the log in `first`, or in another directory if that one fails.
   Result<void> create(Partition& partition, LogDirectories::Directory& first);
   void place(Partition& partition, LogDirectories::Directory& directory);

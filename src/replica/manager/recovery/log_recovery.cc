@@ -30,9 +30,9 @@ OpenedLog attempt_to_open(Reopening& reopening, io::FileSystem& files, const std
 }  // namespace
 
 OpenedLog open_folder(Reopening& reopening, io::FileSystem& files, const std::string& folder,
-                      const log::LogConfig& config) {
+                      const log::LogConfig& config, std::vector<io::DirectoryEntry> listing) {
   // Log::open would make an empty one.
-  if (!files.is_directory(folder)) return unexpected(io::storage_error("open", folder, ENOENT));
+  if (listing.empty() && !files.is_directory(folder)) return unexpected(io::storage_error("open", folder, ENOENT));
   log::OpenOptions options = reopening.options;
   if (reopening.log) {
     reopening.log->let_go();
@@ -43,6 +43,7 @@ OpenedLog open_folder(Reopening& reopening, io::FileSystem& files, const std::st
   }
   options.rewrite_unsynced |= reopening.sync_failed;
   options.sync_failed = &reopening.sync_failed;
+  options.listing = std::move(listing);
   options.cancelled = &reopening.cancelled;
   return log::Log::open(files, folder, config, options);
 }

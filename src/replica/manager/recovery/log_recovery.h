@@ -41,9 +41,10 @@ struct Reopening {
   std::atomic<bool> cancelled = false;
 };
 
-// Recovers the log from its files, on the worker. A missing folder is an error.
+// Recovers the log from its files, on the worker. A missing folder is an error. `listing` is as in OpenOptions.
 Result<std::unique_ptr<log::Log>> open_folder(Reopening& reopening, io::FileSystem& files, const std::string& folder,
-                                              const log::LogConfig& config);
+                                              const log::LogConfig& config,
+                                              std::vector<io::DirectoryEntry> listing = {});
 
 class LogRecovery {
  public:

@@ -5,6 +5,7 @@
 
 #include "common/base/parse_number.h"
 #include "common/logging/logger.h"
+#include "log/directory/partition_folder.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions/partition.h"
 
@@ -43,9 +44,13 @@ std::string_view folder_mark_of(const Partition& partition) {
 
 }  // namespace
 
-std::optional<Replica::Folder> read_loss_mark(const Context& context, const std::string& folder) {
-  if (context.files.exists(io::join(folder, lost_records_mark))) return Replica::Folder::shortened;
-  if (context.files.exists(io::join(folder, unconfirmed_mark))) return Replica::Folder::unconfirmed;
+std::optional<Replica::Folder> read_loss_mark(const Context& context, const std::string& folder,
+                                              std::span<const io::DirectoryEntry> listing) {
+  const auto has = [&](std::string_view name) {
+    return listing.empty() ? context.files.exists(io::join(folder, name)) : log::has_entry(listing, name);
+  };
+  if (has(lost_records_mark)) return Replica::Folder::shortened;
+  if (has(unconfirmed_mark)) return Replica::Folder::unconfirmed;
   return std::nullopt;
 }
 

@@ -15,14 +15,17 @@
 #include <string>
 
 #include "replica/state/replica.h"
+#include "system/io/file.h"
 
 namespace castellan::store {
 
 struct Context;
 class Partition;
 
-// It returns shortened, unconfirmed, or nothing for a folder without a mark.
-std::optional<partition::Replica::Folder> read_loss_mark(const Context& context, const std::string& folder);
+// It returns shortened, unconfirmed, or nothing for a folder without a mark. `listing` has the folder's entries, or is
+// empty if they are unknown.
+std::optional<partition::Replica::Folder> read_loss_mark(const Context& context, const std::string& folder,
+                                                         std::span<const io::DirectoryEntry> listing);
 // The offset that store_lost_end has written, or 0.
 int64_t read_lost_end(const Context& context, const std::string& folder);
 
