@@ -7,24 +7,23 @@
 
 namespace castellan::net {
 
-HandshakePool::~HandshakePool() {
-  {
-    const std::lock_guard lock(mutex_);
-    ending_ = true;
-  }
-  wanted_.notify_all();
-  for (std::thread& thread : threads_) thread.join();
-}
+HandshakePool::HandshakePool(size_t max_threads)
+    : threads_(max_threads, [](size_t /*number*/, std::function<void()> work) {
+        return std::thread([work = std::move(work)] {
+          begin_thread("greeter");
+          work();
+        });
+      }) {}
 
 void HandshakePool::run(Reactor& reactor, const void* owner, std::function<void()> step, std::function<void()> then,
                         bool begun) {
   {
     const std::lock_guard lock(mutex_);
     (begun ? begun_ : new_).push_back({&reactor, owner, std::move(step), std::move(then)});
-    if (threads_.size() < std::min(max_threads_, busy_ + begun_.size() + new_.size()))
-      threads_.emplace_back([this] { work(); });
+    if (queued_calls_ >= begun_.size() + new_.size()) return;
+    ++queued_calls_;
   }
-  wanted_.notify_one();
+  threads_.run([this] { run_next(); });
 }
 
 bool HandshakePool::withdraw(const void* owner) {
@@ -43,24 +42,22 @@ bool HandshakePool::is_busy() {
   return busy_ > 0;
 }
 
-void HandshakePool::work() {
+void HandshakePool::run_next() {
   // More than any login has steps. Who sends byte by byte has endless ones, and must not keep newcomers out.
   constexpr size_t begun_in_a_row = 8;
-  begin_thread("greeter");
-  for (std::unique_lock lock(mutex_);; lock.lock()) {
-    wanted_.wait(lock, [this] { return ending_ || !begun_.empty() || !new_.empty(); });
-    if (ending_) return;
-    auto& queue = begun_.empty() || (!new_.empty() && ++turns_ % begun_in_a_row == 0) ? new_ : begun_;
-    Task task = std::move(queue.front());
-    queue.pop_front();
-    ++busy_;
-    lock.unlock();
-    task.step();
-    lock.lock();
-    --busy_;
-    lock.unlock();
-    task.reactor->post(std::move(task.then));
-  }
+  std::unique_lock lock(mutex_);
+  --queued_calls_;
+  if (begun_.empty() && new_.empty()) return;
+  auto& queue = begun_.empty() || (!new_.empty() && ++turns_ % begun_in_a_row == 0) ? new_ : begun_;
+  Task task = std::move(queue.front());
+  queue.pop_front();
+  ++busy_;
+  lock.unlock();
+  task.step();
+  lock.lock();
+  --busy_;
+  lock.unlock();
+  task.reactor->post(std::move(task.then));
 }
 
 }  // namespace castellan::net

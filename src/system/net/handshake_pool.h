@@ -11,20 +11,17 @@
 
 #pragma once
 
-#include <condition_variable>
 #include <deque>
 #include <mutex>
-#include <thread>
-#include <vector>
 
+#include "system/io/thread_pool.h"
 #include "system/net/reactor.h"
 
 namespace castellan::net {
 
 class HandshakePool {
  public:
-  explicit HandshakePool(size_t max_threads) : max_threads_(max_threads) {}
-  ~HandshakePool();
+  explicit HandshakePool(size_t max_threads);
 
   // `then` runs and is destroyed on the reactor, so it is what owns the things of `step`. `begun`: it goes on with a
   // handshake, and comes before those that would begin one; else all of a crowd would be half done, and none served.
@@ -34,21 +31,19 @@ class HandshakePool {
   bool is_busy();
 
  private:
-  void work();
+  void run_next();
 
   struct Task {
     Reactor* reactor;
     const void* owner;
     std::function<void()> step, then;
   };
-  const size_t max_threads_;
   std::mutex mutex_;
-  std::condition_variable wanted_;
   std::deque<Task> begun_, new_;
-  std::vector<std::thread> threads_;
+  size_t queued_calls_ = 0;  // The pool has this many calls of run_next. A withdrawn step leaves its call to the next.
   size_t busy_ = 0;
   size_t turns_ = 0;
-  bool ending_ = false;
+  io::ThreadPool threads_;  // It is the last member, so its threads stop first.
 };
 
 }  // namespace castellan::net

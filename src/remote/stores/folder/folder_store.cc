@@ -5,16 +5,23 @@
 
 #include <atomic>
 
-#include "remote/stores/folder/task_threads.h"
+#include "remote/stores/store_thread.h"
+#include "system/io/thread_pool.h"
 
 namespace castellan::stores {
 namespace {
 
+io::ThreadPool::StartThread threads_named(std::string name) {
+  return [name = std::move(name)](size_t number, std::function<void()> work) {
+    return start_store_thread(fmt::format("{}-{}", name, number), std::move(work));
+  };
+}
+
 // Uploads share it, because they may outlive the store.
 struct FolderParts {
   Folder folder;
-  TaskThreads readers{"remote-read", 4};
-  TaskThreads writers{"remote-write", 4};
+  io::ThreadPool readers{4, threads_named("remote-read")};
+  io::ThreadPool writers{4, threads_named("remote-write")};
 };
 
 // The file of one upload. Its functions block, and take turns.
@@ -65,7 +72,7 @@ class UploadFile {
 
 class FolderUpload final : public io::ObjectUpload {
  public:
-  FolderUpload(TaskThreads& threads, std::shared_ptr<UploadFile> file) : threads_(threads), file_(std::move(file)) {}
+  FolderUpload(io::ThreadPool& threads, std::shared_ptr<UploadFile> file) : threads_(threads), file_(std::move(file)) {}
 
   void add_part(Bytes part, io::Done<Bytes> done) override {
     const uint64_t position = size_.fetch_add(part.size());
@@ -80,7 +87,7 @@ class FolderUpload final : public io::ObjectUpload {
   }
 
  private:
-  TaskThreads& threads_;
+  io::ThreadPool& threads_;
   std::shared_ptr<UploadFile> file_;
   std::atomic<uint64_t> size_ = 0;
 };
