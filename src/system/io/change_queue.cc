@@ -21,60 +21,81 @@ ChangeQueue::~ChangeQueue() {
 }
 
 Result<void> ChangeQueue::submit(Change change) {
-  const auto entry = std::make_shared<Entry>(
-      Entry{.change = std::make_shared<Change>(std::move(change)), .queued_at = runner_->now(), .result = {}});
-  const Change& queued = *entry->change;
+  // A change that may find no space waits without a deadline, so it must not stand behind a write that is repeated.
+  finish_group();
   std::unique_lock lock(mutex_);
   if (failure_) return unexpected(*failure_);
   // The other kinds undo or delete, and the refusal of these bounds their number.
-  const bool adds = queued.kind == Change::Kind::write || queued.kind == Change::Kind::open ||
-                    queued.kind == Change::Kind::create || queued.kind == Change::Kind::make_directory;
+  const bool adds = change.kind == Change::Kind::write || change.kind == Change::Kind::open ||
+                    change.kind == Change::Kind::create || change.kind == Change::Kind::make_directory;
   if (adds && is_behind_ && (queued_bytes_ >= limits_.bytes || entries_.size() >= limits_.changes))
-    return unexpected(delayed_error("change", queued.file ? queued.file->path : queued.path));
-  if (is_behind_ && may_lack_space(queued))
-    return unexpected(storage_error("change", queued.file ? queued.file->path : queued.path, ENOSPC));
+    return unexpected(delayed_error("change", change.file ? change.file->path : change.path));
+  if (is_behind_ && may_lack_space(change))
+    return unexpected(storage_error("change", change.file ? change.file->path : change.path, ENOSPC));
   // Without a thread, nothing has been queued.
-  if (!runner_->start(lock, [this](auto& held) { return run_next(held); })) return queued.run(queued);
-  entry->number = ++last_queued_;
-  queued_bytes_ += queued.bytes.size();
-  if (queued.file) ++queued.file->queued_changes;
-  entries_.push_back(entry);
+  if (!start_thread(lock)) return change.run(change);
+  const auto entry = push(std::move(change));
   if (!is_behind_) {
-    wait_briefly(lock, *entry);
-    if (!entry->result && may_lack_space(queued))
-      runner_->wait(lock, MonotonicTime::never(), [&] { return entry->result || failure_; });
+    wait_briefly(lock, entry->number);
+    if (!entry->result && may_lack_space(*entry->change)) wait_until(lock, entry->number, MonotonicTime::never());
   }
   if (entry->result) return *entry->result;
   if (failure_) return unexpected(*failure_);
   entry->is_deferred = true;
-  last_deferred_ = std::max(last_deferred_, entry->number);
-  const bool was_behind = is_behind_.exchange(true);
-  lock.unlock();
-  if (!was_behind) disk_.on_behind();
+  defer_and_unlock(lock, entry->number);
   return {};
 }
 
-void ChangeQueue::wait_briefly(std::unique_lock<std::mutex>& lock, const Entry& entry) {
-  const MonotonicTime begun = entry.queued_at;
-  if (begun > wait_budget_counted_at_)
-    wait_budget_ =
-        std::min(limits_.wait_budget, wait_budget_ + (begun - std::exchange(wait_budget_counted_at_, begun)) / 10);
-  const auto deadline = begun + limits_.usual_wait + wait_budget_;
-  runner_->wake(lock);
-  runner_->wait(lock, deadline, [&] { return entry.result || failure_; });
+bool ChangeQueue::start_thread(Lock& lock) {
+  return runner_->start(lock, [this](Lock& held) { return run_next(held); });
+}
+
+std::shared_ptr<ChangeQueue::Entry> ChangeQueue::push(Change change) {
+  queued_bytes_ += change.bytes.size();
+  if (change.file) ++change.file->queued_changes;
+  return entries_.emplace_back(std::make_shared<Entry>(Entry{.change = std::make_shared<Change>(std::move(change)),
+                                                             .number = ++last_queued_,
+                                                             .queued_at = runner_->now(),
+                                                             .result = {}}));
+}
+
+void ChangeQueue::wait_until(Lock& lock, uint64_t number, MonotonicTime deadline) {
+  const auto has_ended = [this, number] { return last_done_ >= number || failure_; };
+  if (has_ended()) return;
+  entries_[number - entries_.front()->number]->is_awaited = true;
+  if (!is_behind_) runner_->wake(lock);
+  runner_->wait(lock, deadline, has_ended);
+}
+
+void ChangeQueue::wait_briefly(Lock& lock, uint64_t number) {
+  const MonotonicTime begun = runner_->now();
+  wait_budget_ =
+      std::min(limits_.wait_budget, wait_budget_ + (begun - std::exchange(wait_budget_counted_at_, begun)) / 10);
+  wait_until(lock, number, begun + limits_.usual_wait + wait_budget_);
   wait_budget_ -= std::clamp<Duration>(runner_->now() - begun - limits_.usual_wait, {}, wait_budget_);
+}
+
+void ChangeQueue::defer_and_unlock(Lock& lock, uint64_t number) {
+  last_deferred_ = std::max(last_deferred_, number);
+  const bool was_behind = is_behind_.exchange(true);
+  lock.unlock();
+  if (!was_behind) disk_.on_behind();
+}
+
+uint64_t ChangeQueue::space_needed_with(const Change& change) const {
+  constexpr uint64_t block = 4 << 10;
+  return queued_bytes_ + change.bytes.size() + (entries_.size() + 1) * block;
 }
 
 // Its caller can handle a full disk. In the queue it would hold up the deletions that free space.
 bool ChangeQueue::may_lack_space(const Change& change) const {
   constexpr uint64_t margin = 64 << 10;
-  constexpr uint64_t block = 4 << 10;
   const bool takes_space = change.kind == Change::Kind::write || change.kind == Change::Kind::create ||
                            change.kind == Change::Kind::make_directory;
-  return takes_space && disk_.free_bytes() < margin + queued_bytes_ + change.bytes.size() + entries_.size() * block;
+  return takes_space && disk_.free_bytes() < margin + space_needed_with(change);
 }
 
-ChangeRunner::Progress ChangeQueue::run_next(std::unique_lock<std::mutex>& lock) {
+ChangeRunner::Progress ChangeQueue::run_next(Lock& lock) {
   using enum ChangeRunner::Progress;
   if (entries_.empty() || failure_) return none;
   auto entry = entries_.front();
@@ -83,6 +104,7 @@ ChangeRunner::Progress ChangeQueue::run_next(std::unique_lock<std::mutex>& lock)
   auto result = change.run(change);
   lock.lock();
   if (!result && entry->is_deferred) {
+    if (is_no_space(result.error()) && release_spare(lock)) return made;
     const MonotonicTime now = runner_->now();
     entry->first_failed_at = std::min(entry->first_failed_at, now);
     if (is_shortage(result.error()) && now < entry->first_failed_at + limits_.shortage_timeout && !is_stopping_) {
@@ -103,23 +125,18 @@ ChangeRunner::Progress ChangeQueue::run_next(std::unique_lock<std::mutex>& lock)
   last_done_ = entry->number;
   is_behind_ = last_done_ < last_deferred_;
   lock.unlock();
-  runner_->notify();
+  if (entry->is_awaited) runner_->notify();
   entry.reset();  // this may close a file, which can take long too
   lock.lock();
   return made;
 }
 
 Result<void> ChangeQueue::wait_for_deferred() {
-  if (!is_behind()) return {};
+  if (!is_behind() && !has_group()) return {};
   std::unique_lock lock(mutex_);
-  runner_->wait(lock, MonotonicTime::never(), [this, last = last_deferred_] { return last_done_ >= last || failure_; });
+  wait_until(lock, std::max(last_deferred_, last_grouped_.load()), MonotonicTime::never());
   if (failure_) return unexpected(*failure_);
   return {};
-}
-
-uint64_t ChangeQueue::changes_done() const {
-  const std::scoped_lock lock(mutex_);
-  return last_done_;
 }
 
 Duration ChangeQueue::delay() const {

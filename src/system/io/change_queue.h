@@ -5,6 +5,9 @@
 // (system/io/write_behind_files.h). A loop waits briefly for its change. A change that is not done by then is deferred:
 // the loop goes on, and no later change is waited for until the thread has caught up.
 //
+// A loop may also add writes to a group, and later wait for all of them at once (change_queue_group.cc). A grouped
+// write that is late, or that fails, is treated like a deferred one.
+//
 // Invariant: the disk has a prefix of the changes, as if the process had been killed earlier. So when a deferred change
 // fails, no later one is carried out, and the queue returns that error from then on.
 //
@@ -56,6 +59,10 @@ class ChangeQueue {
     size_t changes = 10'000;
     // A deferred change that finds no space or no descriptor is repeated for this long.
     Duration shortage_timeout = std::chrono::seconds(30);
+    // The grouped writes that are not done take at most this much disk space. The spare file has the same size.
+    uint64_t group_bytes = 1 << 20;
+    // With less free space, no write is grouped.
+    uint64_t free_bytes_for_groups = 64 << 20;
   };
   struct Disk {
     std::function<uint64_t()> free_bytes;
@@ -63,6 +70,9 @@ class ChangeQueue {
     std::function<void(const Error&)> on_shortage;
     // On a loop, when its change is the first one that is deferred.
     std::function<void()> on_behind;
+    // The queue's thread writes and removes the spare file, whose space the grouped writes get if the disk is full.
+    std::function<Result<void>()> write_spare;
+    std::function<Result<void>()> remove_spare;
   };
   ChangeQueue(std::unique_ptr<ChangeRunner> runner, Limits limits, Disk disk)
       : runner_(std::move(runner)), limits_(limits), disk_(std::move(disk)), wait_budget_(limits.wait_budget) {}
@@ -71,12 +81,22 @@ class ChangeQueue {
 
   // The change's result, or success if it is deferred. A change that may find no space is never deferred.
   Result<void> submit(Change change);
-  // Waits for the changes that are deferred now.
+  // Waits for the changes that are deferred or grouped now.
   Result<void> wait_for_deferred();
+
+  // Takes the write without waking the thread, and returns its number. If it returns none, the caller submits the
+  // write.
+  std::optional<uint64_t> add_to_group(Change& write);
+  // The thread begins the grouped writes.
+  void start_group();
+  // Waits briefly for the grouped writes up to that number. Returns false if they are deferred now.
+  bool finish_group(uint64_t number = UINT64_MAX);
+  // A grouped write is not done.
+  bool has_group() const { return last_done_ < last_grouped_; }
 
   // A deferred change is not done, or has failed.
   bool is_behind() const { return is_behind_.load(std::memory_order_acquire); }
-  uint64_t changes_done() const;
+  uint64_t changes_done() const { return last_done_; }
   // For how long the oldest deferred change has waited.
   Duration delay() const;
   // Visits the changes that are not done, the newest first, until `visit` returns false. It must not use the queue.
@@ -88,12 +108,23 @@ class ChangeQueue {
     uint64_t number = 0;
     MonotonicTime queued_at;
     MonotonicTime first_failed_at = MonotonicTime::never();
-    bool is_deferred = false;
+    bool is_deferred = false;  // Its caller has been told that it succeeded.
+    bool is_awaited = false;
     std::optional<Result<void>> result;
   };
-  void wait_briefly(std::unique_lock<std::mutex>& lock, const Entry& entry);
+  using Lock = ChangeRunner::Lock;
+
+  bool start_thread(Lock& lock);
+  std::shared_ptr<Entry> push(Change change);
+  // These two wait until the change with that number is done, or the queue has failed.
+  void wait_until(Lock& lock, uint64_t number, MonotonicTime deadline);
+  void wait_briefly(Lock& lock, uint64_t number);
+  void defer_and_unlock(Lock& lock, uint64_t number);
+  uint64_t space_needed_with(const Change& change) const;
   bool may_lack_space(const Change& change) const;
-  ChangeRunner::Progress run_next(std::unique_lock<std::mutex>& lock);
+  ChangeRunner::Progress run_next(Lock& lock);
+  void check_space_for_groups(Lock& lock);
+  bool release_spare(Lock& lock);
 
   const std::unique_ptr<ChangeRunner> runner_;
   const Limits limits_;
@@ -103,11 +134,16 @@ class ChangeQueue {
   uint64_t queued_bytes_ = 0;
   uint64_t last_queued_ = 0;
   uint64_t last_deferred_ = 0;
-  uint64_t last_done_ = 0;
+  std::atomic<uint64_t> last_grouped_ = 0;
+  std::atomic<uint64_t> last_done_ = 0;
   std::atomic<bool> is_behind_ = false;
   std::optional<Error> failure_;
   Duration wait_budget_;
   MonotonicTime wait_budget_counted_at_;
+  bool has_space_for_groups_ = false;
+  std::atomic<bool> has_spare_ = false;
+  MonotonicTime space_check_due_;
+  MonotonicTime spare_due_;  // A missing spare file is not written before this time.
   bool is_stopping_ = false;
 };
 

@@ -6,11 +6,19 @@
 #include <algorithm>
 
 #include "system/io/cached_reads.h"
+#include "system/io/grouped_writes.h"
 #include "system/io/write_behind_files.h"
 
 namespace castellan::io {
 
 namespace {
+
+// Returns false unless the change writes all of those bytes.
+bool copy_from(const Change& change, uint64_t position, std::span<uint8_t> buffer) {
+  if (position < change.position || position + buffer.size() > change.position + change.bytes.size()) return false;
+  std::ranges::copy(std::span(change.bytes).subspan(position - change.position, buffer.size()), buffer.begin());
+  return true;
+}
 
 class WriteBehindFile final : public File {
  public:
@@ -23,6 +31,7 @@ class WriteBehindFile final : public File {
     if (is_current()) return file_->below->read_at(position, buffer);
     // The thread may carry out some of them meanwhile. Applying those again gives the same bytes.
     const std::vector<ChangePtr> changes = queued_changes();
+    if (!changes.empty() && copy_from(*changes.back(), position, buffer)) return buffer.size();
     const bool is_open = file_->is_open;
     if (!is_open && file_->size_before_open != 0) return unexpected(not_open_yet(position, buffer.size()));
     TRY(const uint64_t size, size_after(changes));
@@ -54,12 +63,17 @@ class WriteBehindFile final : public File {
       return file_->below->write_at(position, bytes);
     }
     if (bytes.empty()) return {};
-    return queue_.submit(
-        {.kind = Change::Kind::write,
-         .file = file_,
-         .position = position,
-         .bytes = Bytes(bytes.begin(), bytes.end()),
-         .run = [](const Change& change) { return change.file->below->write_at(change.position, change.bytes); }});
+    Change write{
+        .kind = Change::Kind::write,
+        .file = file_,
+        .position = position,
+        .bytes = Bytes(bytes.begin(), bytes.end()),
+        .run = [](const Change& change) { return change.file->below->write_at(change.position, change.bytes); }};
+    GroupedWrites* group = GroupedWrites::current();
+    const auto number = group && can_group() ? queue_.add_to_group(write) : std::nullopt;
+    if (!number) return queue_.submit(std::move(write));
+    group->set_last(*number);
+    return {};
   }
 
   Result<void> truncate(uint64_t size) override {
@@ -94,6 +108,7 @@ class WriteBehindFile final : public File {
 
   // The kernel cannot send bytes that are still in the queue.
   FileDescriptor descriptor() const override {
+    if (!is_current() && files_.defers()) queue_.finish_group();
     return is_current() && reopen_in_time() ? file_->below->descriptor() : FileDescriptor{};
   }
 
@@ -101,6 +116,9 @@ class WriteBehindFile final : public File {
 
  private:
   bool is_current() const { return file_->queued_changes == 0; }
+
+  // The caller must see the errors of an open, and those of the files that a log can do without.
+  bool can_group() const { return path().ends_with(".log") && file_->is_open && !files_.is_closed(*file_->below); }
 
   // An open may hang, so a loop has the directory's thread open a file that the layer below has closed.
   // Returns false if that is late.

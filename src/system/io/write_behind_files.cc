@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/prng.h"
 #include "system/io/paths.h"
 
 namespace castellan::io {
@@ -58,6 +59,13 @@ QueuedName look_up_in(const ChangeQueue& queue, const std::string& path) {
   return found;
 }
 
+// A file system that compresses would give no space to zeros.
+Bytes incompressible_bytes(size_t size) {
+  Bytes bytes(size);
+  std::ranges::generate(bytes, [random = Prng(0)]() mutable { return static_cast<uint8_t>(random.next()); });
+  return bytes;
+}
+
 }  // namespace
 
 WriteBehindFiles::WriteBehindFiles(FileSystem& below, Options options)
@@ -69,9 +77,16 @@ WriteBehindFiles::WriteBehindFiles(FileSystem& below, Options options)
     };
     const auto on_shortage = [this, &directory](const Error& error) { listener_.on_shortage(directory, error); };
     const auto on_behind = [this, &directory] { listener_.on_behind(directory); };
+    const std::string spare = join(directory, spare_file_name);
+    const auto write_spare = [this, &below, spare]() -> Result<void> {
+      TRY(const auto file, below.open(spare, OpenMode::create));
+      return file->write_at(0, incompressible_bytes(options_.limits.group_bytes));
+    };
+    const auto remove_spare = [&below, spare] { return below.remove(spare); };
     auto runner = options_.make_runner ? options_.make_runner(directory)
                                        : make_change_thread(fmt::format("writer{}", queues_.size()));
-    queues_.emplace_back(std::move(runner), options_.limits, ChangeQueue::Disk{free_bytes, on_shortage, on_behind});
+    queues_.emplace_back(std::move(runner), options_.limits,
+                         ChangeQueue::Disk{free_bytes, on_shortage, on_behind, write_spare, remove_spare});
   }
 }
 
@@ -101,7 +116,19 @@ Duration WriteBehindFiles::delay(std::string_view path) const {
 }
 
 Result<void> WriteBehindFiles::wait_for_deferred(std::string_view path) const {
-  return is_behind(path) ? queue_of(path)->wait_for_deferred() : Result<void>{};
+  ChangeQueue* queue = queue_of(path);
+  return queue ? queue->wait_for_deferred() : Result<void>{};
+}
+
+bool WriteBehindFiles::has_any_group() const { return std::ranges::any_of(queues_, &ChangeQueue::has_group); }
+
+bool WriteBehindFiles::finish_group(std::string_view path, uint64_t number) {
+  return queue_of(path)->finish_group(number);
+}
+
+void WriteBehindFiles::finish_groups() {
+  for (ChangeQueue& queue : queues_) queue.start_group();
+  for (ChangeQueue& queue : queues_) queue.finish_group();
 }
 
 Result<std::unique_ptr<File>> WriteBehindFiles::open(const std::string& path, OpenMode mode) {
@@ -123,6 +150,7 @@ Result<std::unique_ptr<File>> WriteBehindFiles::open(const std::string& path, Op
 Result<void> WriteBehindFiles::queue_open(ChangeQueue& queue, const std::shared_ptr<QueuedFile>& file, OpenMode mode) {
   const std::string& path = file->path;
   const auto refuse = [&path](int error_number) { return unexpected(storage_error("open", path, error_number)); };
+  queue.finish_group();  // It may change the size.
   bool is_new = false;
   if (look_up_in(queue, path).is_untouched()) {
     const auto size = options_.size_of(path);
@@ -263,6 +291,7 @@ Result<void> WriteBehindFiles::sync_directory(const std::string& path) {
 
 Result<int64_t> WriteBehindFiles::modified_ms(const std::string& path) const {
   if (!defers()) TRY_VOID(wait_for_deferred(path));
+  else if (ChangeQueue* queue = queue_of(path)) queue->finish_group();
   if (defers() && is_behind(path) && !look_up_in(*queue_of(path), path).is_untouched())
     return unexpected(delayed_error("stat", path));
   return below().modified_ms(path);

@@ -10,7 +10,7 @@
 // that succeeds covers them.
 //
 // A deferred write does not survive the end of the process. So while is_behind(), the owner must sync before it
-// acknowledges anything.
+// acknowledges anything. A loop can also wait for many writes at once (system/io/grouped_writes.h).
 //
 // Owner: LogFiles. Any thread. It outlives the files that it opens.
 
@@ -20,6 +20,9 @@
 #include "system/io/forwarding_files.h"
 
 namespace castellan::io {
+
+// Each log directory has this file while its writes can be grouped. Its content has no meaning.
+inline constexpr std::string_view spare_file_name = ".castellan_spare";
 
 class WriteBehindFiles final : public ForwardingFiles {
  public:
@@ -52,7 +55,11 @@ class WriteBehindFiles final : public ForwardingFiles {
   // These describe the directory that contains the path. See ChangeQueue.
   bool is_behind(std::string_view path) const;
   Duration delay(std::string_view path) const;
+  bool finish_group(std::string_view path, uint64_t number);
   bool is_any_behind() const;
+  bool has_any_group() const;
+  // The directories write their groups side by side, and the loop waits briefly for each.
+  void finish_groups();
 
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override;
   bool exists(const std::string& path) const override;
