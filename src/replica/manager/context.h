@@ -30,6 +30,8 @@ class WriteBehindFiles;
 
 namespace castellan::store {
 
+class WriteGroup;
+
 struct Context {
   // All of them outlive the context.
   io::FileSystem& files;
@@ -57,6 +59,7 @@ struct Context {
   bool keeps_reserve = false;                     // `files` is an io::SpaceLimitedFiles
   io::WriteBehindFiles* write_behind = nullptr;   // a layer of `files`; none: the loops wait for the disk
   DirectoryThreads* directory_threads = nullptr;  // none: workers and readers
+  WriteGroup* write_group = nullptr;              // this reactor's; its Processor sets it
 
   // The threads of the log directory that has the path.
   io::Workers& workers_for(std::string_view path, DiskWork work) {

@@ -7,6 +7,7 @@
 #include "log/directory/partition_metadata.h"
 #include "replica/manager/context.h"
 #include "replica/manager/replica_manager.h"
+#include "system/io/write_behind_files.h"
 
 namespace castellan::store {
 
@@ -53,7 +54,7 @@ void Flusher::flush_if_due(Partition& partition) {
   log::Log& log = *partition.log();
   if (log.flush_due(context_.clock.wall(), partition.flush_.required) || has_deferred_writes(partition)) {
     require_flush(partition);
-  } else if (partition.flush_.failed && partition.awaits_flush() && !planted(Fault::failed_flush_not_retried)) {
+  } else if (partition.flush_.failed && partition.awaits_sync() && !planted(Fault::failed_flush_not_retried)) {
     start(partition);  // a producer's retry does not sit out the backoff
   } else if (has_rolled_since_flush(log) && !partition.is_flushing()) {
     flush(partition);
@@ -64,7 +65,7 @@ void Flusher::pass_to_reactor_0(Partition& partition) {
   if (std::exchange(partition.flush_.posted, true)) return;
   partitions_.post(partition, [this](Partition& same) {
     same.flush_.posted = false;
-    if (same.awaits_flush()) start(same);
+    if (same.awaits_sync()) start(same);
     else if ((needs_background_flush(*same.log()) || has_rolled_since_flush(*same.log())) && !same.is_flushing())
       flush(same);
   });
@@ -119,7 +120,7 @@ void Flusher::release(const TopicIdPartition& id) {
     partition->waiting.look();
     listener_.on_flushed(*partition);
   }
-  if (partition->awaits_flush()) return start(*partition);
+  if (partition->awaits_sync()) return start(*partition);
   if (!partition->flush_.again && !needs_background_flush(*partition->log())) return;
   partition->flush_.failed = false;
   flush(*partition);
@@ -176,12 +177,12 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
     }
     limit_high_watermark(*partition);
     const bool has_rolled = has_rolled_since_flush(*partition->log());
-    if (partition->awaits_flush()) start(*partition);
+    if (partition->awaits_sync()) start(*partition);
     else if (std::exchange(partition->flush_.again, false) || has_rolled) flush(*partition);
   } else {
     partition->log()->finish_flush(task, result);
     partition->flush_.failed = true;
-    if (partition->awaits_flush()) {
+    if (partition->awaits_sync()) {
       partitions_.on_append_error(*partition, result.error());
     } else if (result.error().code == ErrorCode::CORRUPT_MESSAGE) {
       // A lost write looks like any other damage, and the repair replaces both. No acknowledgement rests on this sync.
@@ -206,15 +207,44 @@ void Flusher::retry_later(Partition& partition) {
   context_.deadlines.add(due, [this, id = partition.log_id(), due] {
     auto* failed = partitions_.still_with(id);
     if (!failed || !failed->flush_.failed || failed->flush_.retry_at != due) return;
-    if (failed->awaits_flush()) return start(*failed);
+    if (failed->awaits_sync()) return start(*failed);
     failed->flush_.failed = false;
     flush(*failed);
   });
 }
 
 void Flusher::limit_high_watermark(Partition& partition) {
-  const int64_t limit = partition.awaits_flush() ? partition.flushed_end() : INT64_MAX;
-  partitions_.act(partition, partition.state().limit_high_watermark(context_.now().monotonic, limit));
+  const int64_t limit =
+      std::min(partition.awaits_sync() ? partition.flushed_end() : INT64_MAX, partition.flush_.unwritten_from);
+  partitions_.act(partition, partition.state().limit_high_watermark(context_.clock.monotonic(), limit));
+}
+
+// --- grouped writes
+
+// The other replicas have reasons of their own to wait for a flush, or must learn at once whether they can write.
+bool Flusher::can_group_writes(const Partition& partition) const {
+  return !partition.syncs_appends() && !partition.awaits_sync() && partition.flush_.holds == 0 &&
+         partition.replica().is_healthy() && !partition.appends_on_reactor_0() &&
+         !partition.is_being_added(context_.node_id);
+}
+
+void Flusher::await_write(Partition& partition, int64_t first_offset, uint64_t number) {
+  partition.flush_.unwritten_from = std::min(partition.flush_.unwritten_from, first_offset);
+  partition.flush_.last_grouped_write = number;
+  limit_high_watermark(partition);
+}
+
+void Flusher::finish_write(Partition& partition) {
+  // Another reactor may have done this. A new log has turned the wait into one for a sync (Partition::set_log).
+  if (!partition.awaits_write()) return;
+  if (!context_.write_behind->finish_group(partition.directory(), partition.flush_.last_grouped_write))
+    require_flush(partition);
+  partition.flush_.unwritten_from = INT64_MAX;
+  limit_high_watermark(partition);
+  if (!std::exchange(partition.flush_.has_waiter, false)) return;
+  if (partition.leads()) partition.waiting.look();
+  else if (!partition.mutex.held_elsewhere()) listener_.on_flushed(partition);
+  else partitions_.post(partition, [this](Partition& same) { listener_.on_flushed(same); });
 }
 
 }  // namespace castellan::store

@@ -6,7 +6,8 @@
 // are neither committed nor acknowledged before it has ended.
 // A flush that fails for lack of space or descriptors is repeated with backoff.
 //
-// Owner: ReplicaManager. Reactor 0; flush_if_due and flush on any reactor that holds the partition's lock.
+// Owner: ReplicaManager. Reactor 0; flush_if_due, flush and the functions for WriteGroup on any reactor that holds the
+// partition's lock.
 
 #pragma once
 
@@ -47,6 +48,13 @@ class Flusher {
   void release(const TopicIdPartition& id);
   // No flush begins any more: closing the logs does the rest.
   void stop() { stopped_ = true; }
+
+  // --- for WriteGroup
+  bool can_group_writes(const Partition& partition) const;
+  // The records from that offset on wait for the grouped write with that number.
+  void await_write(Partition& partition, int64_t first_offset, uint64_t number);
+  // Ends that wait. If the write is late or has failed, the records wait for a sync instead.
+  void finish_write(Partition& partition);
 
  private:
   // Each log directory has its own queues.

@@ -26,7 +26,7 @@ std::optional<ErrorCode> Partition::check_replicated(int32_t leader_epoch, int64
   // Who led, lost it and leads again may have lost the records too. A new epoch of the same leader changes nothing.
   if (check_leader(-1) != ErrorCode::NONE || leader_epoch < state_.leads_since())
     return planted(Fault::acks_all_without_leadership) ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
-  if (flush_.failed && awaits_flush(end_offset)) return ErrorCode::KAFKA_STORAGE_ERROR;
+  if (flush_.failed && awaits_sync(end_offset)) return ErrorCode::KAFKA_STORAGE_ERROR;
   return state_.check_replicated(end_offset);
 }
 
@@ -34,7 +34,7 @@ std::optional<ErrorCode> Partition::check_flushed(int32_t leader_epoch, int64_t 
   if (!leads() || leader_epoch < state_.leads_since()) return ErrorCode::NOT_LEADER_OR_FOLLOWER;
   if (offline()) return ErrorCode::KAFKA_STORAGE_ERROR;
   if (!awaits_flush(end_offset)) return ErrorCode::NONE;
-  return flush_.failed ? std::optional(ErrorCode::KAFKA_STORAGE_ERROR) : std::nullopt;
+  return flush_.failed && awaits_sync(end_offset) ? std::optional(ErrorCode::KAFKA_STORAGE_ERROR) : std::nullopt;
 }
 
 bool Partition::under_replicated() const {
@@ -60,7 +60,7 @@ partition::ReplicaActions Partition::step(const Replica::Event& event) {
 }
 
 partition::ReplicaActions Partition::set_log(MonotonicTime now, std::unique_ptr<log::Log> log, std::string directory) {
-  const int64_t required = log_ ? flush_.required : 0;
+  const int64_t required = log_ ? required_flush_end() : 0;
   const int64_t flushed_in_old_folder = log_ ? flushed_end() : flush_.flushed_in_old_folder;
   static std::atomic<uint64_t> logs_opened;
   log_number_ = ++logs_opened;

@@ -66,6 +66,10 @@ struct FlushState {
   MonotonicTime retry_at;
   int64_t copy_end = -1;         // The flush of Flusher::flush_copy has not reached this offset yet.
   MonotonicTime copy_flush_due;  // Flusher::flush_copy does nothing before.
+  // The records from this offset on may not have reached the kernel (replica/manager/maintenance/write_group.h).
+  int64_t unwritten_from = INT64_MAX;
+  uint64_t last_grouped_write = 0;  // This is their last write's number in the directory's queue.
+  bool has_waiter = false;          // See Partition::note_flush_waiter.
 };
 
 // What a fetcher has asked its leader for. While the log still ends there, the response may be appended on any reactor.
@@ -108,13 +112,21 @@ class Partition {
   // The next write of the checkpoint stores this offset.
   void limit_stored_log_start(int64_t offset) { stored_log_start_ = std::min(stored_log_start_, offset); }
   // Records below `end_offset` must be on disk before they are acknowledged, and are not yet.
-  bool awaits_flush(int64_t end_offset = INT64_MAX) const {
+  bool awaits_sync(int64_t end_offset = INT64_MAX) const {
     return log_ && std::min(flush_.required, end_offset) > flushed_end();
   }
+  // Records below `end_offset` are in a WriteGroup that has not finished.
+  bool awaits_write(int64_t end_offset = INT64_MAX) const { return log_ && end_offset > flush_.unwritten_from; }
+  // For one of these reasons, the records must not be acknowledged or reported to the leader.
+  bool awaits_flush(int64_t end_offset = INT64_MAX) const {
+    return awaits_write(end_offset) || awaits_sync(end_offset);
+  }
+  // The caller waits for the end of awaits_flush. Without this call, the end of a write only moves the high watermark.
+  void note_flush_waiter() { flush_.has_waiter = true; }
   // Its topic has flush.messages or flush.ms.
   bool syncs_appends() const { return config_.flush_messages != INT64_MAX || config_.flush_ms != INT64_MAX; }
   int64_t flushed_end() const { return std::min(log_->recovery_point(), flush_.flushed_in_old_folder); }
-  int64_t required_flush_end() const { return flush_.required; }
+  int64_t required_flush_end() const { return awaits_write() ? log_->log_end_offset() : flush_.required; }
   bool is_flushing() const { return flush_.in_flight == log_number_; }
   // The last flush has failed, and the next has not begun.
   bool has_flush_failed() const { return flush_.failed; }
