@@ -173,6 +173,10 @@ bool BrokerProcess::is_behind() const {
   return log_files_.write_behind() && log_files_.write_behind()->is_any_behind();
 }
 
+bool BrokerProcess::has_grouped_writes() const {
+  return log_files_.write_behind() && log_files_.write_behind()->has_any_group();
+}
+
 bool BrokerProcess::is_idle() const { return !loop_->has_work() && !reactors_->have_work() && !reader_->is_busy(); }
 
 void BrokerProcess::receive(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply) {
@@ -199,8 +203,10 @@ void BrokerProcess::run_on_reactor(const std::function<void()>& task) {
   environment_.running_broker = observer_.id();
   set_on_loop(true);
   locks_of_task_ = 0;
+  const bool had_grouped_writes = has_grouped_writes();
   task();
   set_on_loop(false);
+  if (!had_grouped_writes && has_grouped_writes()) environment_.coverage.count(Feature::grouped_writes);
 }
 
 // The other reactors, and all the rest of the world, run between two holds of a partition's lock.

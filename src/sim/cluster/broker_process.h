@@ -44,6 +44,7 @@ class BrokerProcess final : public io::Loop {
   bool is_idle() const;
   // A log directory has deferred changes.
   bool is_behind() const;
+  bool has_grouped_writes() const;
   // An image that this process received had the topic.
   bool has_seen(TopicId topic) const { return seen_topics_.contains(topic); }
   Duration sync_time_max{0};

@@ -21,6 +21,7 @@ enum class Feature : uint8_t {
   interleaved_steps,
   preempted_reactors,
   deferred_writes,
+  grouped_writes,
   segments_created,
   segments_deleted,
   segments_compacted,

@@ -21,6 +21,7 @@ void DiskWriter::wait(Lock& lock, MonotonicTime deadline, const std::function<bo
   }
   while (!is_done()) {
     if (run_one(lock) != Progress::shortage) continue;
+    if (deadline != MonotonicTime::never()) return catch_up_after(shortage_backoff);
     disk_.descriptor_limit.reset();
     if (faults_.free_pages) ++*faults_.free_pages;
   }
@@ -56,6 +57,7 @@ io::WriteBehindFiles::Options write_behind_options(Environment& environment, Dat
   return {.directories = std::move(directories),
           .size_of = size_of,
           .is_closed = environment.plan.open_files > 0 ? io::OpenFileCache::is_closed : nullptr,
+          .limits = {.group_bytes = 32 << 10},  // Some groups reach this limit.
           .make_runner = [&](const std::string& directory) {
             return std::make_unique<DiskWriter>(environment, disk, directory);
           }};

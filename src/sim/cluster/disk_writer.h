@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The writer thread of a simulated log directory (system/io/change_runner.h). It carries out each change at once,
-// unless the directory hangs. The changes are then deferred, and are carried out one by one when the hang ends.
+// The writer thread of a simulated log directory (system/io/change_runner.h). It carries out a change when a caller
+// waits for it. If the directory hangs, the changes are deferred, and are carried out one by one when the hang ends.
 //
 // One thread cannot block. A caller that would wait without a deadline therefore ends the hang or the shortage.
 //

@@ -143,7 +143,8 @@ void Watchdog::check_reported_damage(BrokerMachine& broker) {
 // Once in each life: retention, compaction or truncation may soon remove what a recovery got wrong.
 void Watchdog::check_recovered_logs(BrokerMachine& broker) {
   if (!broker.ready() || broker.disk().is_full() || broker.disk().is_failing() || broker.may_fail) return;
-  if (broker.process().is_behind()) return;      // A later round finds the deferred changes in the files.
+  // A later round finds the queued changes in the files.
+  if (broker.process().is_behind() || broker.process().has_grouped_writes()) return;
   if (broker.disk().changes_until_kill) return;  // the check opens files
   if (std::exchange(checked_life_[broker.id()], broker.life()) == broker.life()) return;
   for (const TopicPartition& name : cluster_.partitions()) {
