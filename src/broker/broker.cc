@@ -150,6 +150,7 @@ void Broker::make_processors(const Surroundings& surroundings) {
                                                            .prng = Prng(options_.seed + processors_.size()),
                                                            .metrics = context_.metrics,
                                                            .before_lock = reactor.before_lock,
+                                                           .write_behind = context_.write_behind,
                                                            .directory_threads = directory_threads_.get()});
     processors_.push_back(std::make_unique<Processor>(*this, std::move(own), surroundings.reactor_0_busy_since));
     fetch_reactors.all.push_back({&processors_.back()->partitions(), reactor.brokers});

@@ -14,11 +14,13 @@ Processor::Processor(Broker& broker, std::unique_ptr<store::Context> own_context
       own_context_(std::move(own_context)),
       context_(own_context_ ? *own_context_ : broker.context()),
       partitions_(context_, broker.partitions().table(), is_reactor_0()),
+      write_group_(partitions_, broker.partitions().flusher()),
       state_(broker.published()),
       lease_(broker.lease().published()),
       reactor_0_busy_since_(std::move(reactor_0_busy_since)),
       fetch_max_bytes_(context_.static_server().values.integer("fetch.max.bytes")) {
   for (size_t tier = 0; tier < validation_tiers.size(); ++tier) validation_slots_.emplace_back(context_.loop, tier);
+  context_.write_group = &write_group_;
   context_.deadlines.on_earlier = [this](MonotonicTime due) { context_.loop.wake_at(due); };
 }
 

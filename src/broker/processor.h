@@ -15,6 +15,7 @@
 
 #include "broker/broker.h"
 #include "broker/produce/validation_slots.h"
+#include "replica/manager/maintenance/write_group.h"
 #include "replica/manager/partitions/partition_access.h"
 #include "replica/state/lease_term.h"
 
@@ -75,6 +76,7 @@ class Processor {
   std::unique_ptr<store::Context> own_context_;
   store::Context& context_;
   store::PartitionAccess partitions_;
+  store::WriteGroup write_group_;
   Published<Broker::State>::Reader state_;
   Published<partition::LeaseTerm>::Reader lease_;
   std::function<MonotonicTime()> reactor_0_busy_since_;

@@ -22,6 +22,8 @@ constexpr std::string_view first_batch_message =
     "The first batch of this producer may still be in flight to the previous leader. Send the batches again in order.";
 // The Java producer gives up a batch after this time by default (delivery.timeout.ms).
 constexpr std::chrono::minutes max_time_in_flight{2};
+// A request with a shorter timeout could expire while it waits for its store::WriteGroup.
+constexpr int32_t min_timeout_for_group_ms = 1000;
 
 // Apache Kafka returns the log start with errors that the log's checks found, but not with these.
 bool hides_log_start(ErrorCode error) {
@@ -144,7 +146,9 @@ class LockedAppend {
       record::set_timestamps(valid.batch, record::TimestampType::log_append_time, valid.log_append_time);
     }
     store::ReplicaManager& partitions = broker_.partitions();
-    const auto appended = partitions.append(partition_, valid.batch, now.wall, log::AppendOrigin::client);
+    const bool can_wait = state_.acks == 0 || state_.timeout_ms >= min_timeout_for_group_ms;
+    const auto appended = partitions.append(partition_, valid.batch, now.wall, log::AppendOrigin::client,
+                                            can_wait ? processor_.context().write_group : nullptr);
     if (!appended) return refuse_with_log_start(appended.error());
     auto& response = batch_.response;
     response.base_offset = appended->first_offset;
@@ -166,6 +170,7 @@ class LockedAppend {
     batch_.leader_epoch = partition_.leader_epoch();
     batch_.awaits_commit = state_.acks == -1 && !planted(Fault::acks_all_before_isr);
     batch_.awaits_flush = state_.acks == 1 && partition_.awaits_flush(end) && end <= partition_.required_flush_end();
+    if (batch_.awaits_flush) partition_.note_flush_waiter();
     if (!may_acknowledge(end)) batch_.required_offset = end;
   }
 

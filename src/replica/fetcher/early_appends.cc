@@ -4,6 +4,7 @@
 #include "replica/fetcher/early_appends.h"
 
 #include "replica/fetcher/epoch_starts.h"
+#include "replica/manager/maintenance/write_group.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::fetcher {
@@ -44,8 +45,10 @@ EarlyAppends append_early(store::PartitionAccess& access, store::ReplicaManager&
       if (log.log_end_offset() <= data.log_start_offset) continue;  // The log may have to be emptied first.
       if (find_epoch_gap(log, data.records.view)) continue;
       partition->step(store::Replica::MatchedLeader{partition->leader_epoch()});
-      const auto appended = log.append_as_follower(log::confirmed_batches(data.records.view, true),
-                                                   access.context().clock.wall(), partition->leader_epoch() + 1);
+      const auto appended = access.context().write_group->append(*partition, [&] {
+        return log.append_as_follower(log::confirmed_batches(data.records.view, true), access.context().clock.wall(),
+                                      partition->leader_epoch() + 1);
+      });
       if (!appended) {
         // The fetcher tries again and deals with the error. This one must not go unnoticed if that attempt succeeds.
         if (appended.error().code == ErrorCode::KAFKA_STORAGE_ERROR)
@@ -58,6 +61,7 @@ EarlyAppends append_early(store::PartitionAccess& access, store::ReplicaManager&
       done.bytes += appended->bytes;
     }
   }
+  access.context().write_group->finish();  // The fetcher can then send its next request at once.
   return done;
 }
 

@@ -12,6 +12,7 @@
 #include "replica/fetcher/throttle.h"
 #include "replica/fetcher/truncation.h"
 #include "replica/manager/context.h"
+#include "replica/manager/maintenance/write_group.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::fetcher {
@@ -124,6 +125,7 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
     else if (diverges_again || partition.replica().awaits_checkpoints() || partition.has_flush_failed() || flushes_copy)
       fetch_again(partition);
     else if (partition.awaits_flush()) flushing_.insert(id);
+    if (partition.awaits_flush()) partition.note_flush_waiter();
     return;
   }
   if (taken.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
@@ -152,8 +154,11 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
     const auto gap = find_epoch_gap(log, data.records.view);
     // A leader that has learned of a later epoch meanwhile may have truncated its log: what has that epoch is fetched
     // under it.
-    TRY(const auto result, log.append_as_follower(log::confirmed_batches(data.records.view, true), context_.now().wall,
-                                                  partition.leader_epoch() + 1));
+    const auto write = [&] {
+      return log.append_as_follower(log::confirmed_batches(data.records.view, true), context_.now().wall,
+                                    partition.leader_epoch() + 1);
+    };
+    TRY(const auto result, context_.write_group->append(partition, write));
     if (result.bytes == 0)
       return fail(ErrorCode::CORRUPT_MESSAGE, "the batch at offset {} has an impossible length or leader epoch", end);
     if (const Followed* entry = gap ? followed(partition.id()) : nullptr; entry && entry->gap == gap)

@@ -167,7 +167,9 @@ void Fetcher::limit_wait_for_flushes() {
 void Fetcher::send_whole() {
   for (const auto& id : std::exchange(fresh_, {})) {
     auto* partition = partitions_.hosted(id);
-    if (partition && !partition->offline()) session_.set(id, position_of(*partition));
+    if (!partition || partition->offline()) continue;
+    if (partition->awaits_flush()) fetch_again(*partition);
+    else session_.set(id, position_of(*partition));
   }
   if (session_.empty()) return;
   wire::FetchRequest request;
@@ -188,6 +190,10 @@ void Fetcher::send_apart() {
   for (const auto& id : std::exchange(fresh_, {})) {
     auto* partition = partitions_.hosted(id);
     if (!partition || partition->offline()) continue;
+    if (partition->awaits_flush()) {  // Another reactor has appended to it.
+      fetch_again(*partition);
+      continue;
+    }
     apart_.insert(id);
     once.set(id, position_of(*partition));
   }

@@ -39,6 +39,7 @@ struct Topic;
 namespace castellan::store {
 
 struct Context;
+class WriteGroup;
 using ImagePtr = std::shared_ptr<const image::Image>;
 
 class ReplicaManager {
@@ -93,9 +94,9 @@ class ReplicaManager {
   // The leader continues at the end that its loss mark records, if any. The partition may be offline after an error.
   Result<void> skip_lost_offsets(Partition& partition);
   // To a partition that this broker leads. An error of the disk goes to on_append_error. Any reactor, unless
-  // Partition::appends_on_reactor_0.
+  // Partition::appends_on_reactor_0. Without that reactor's `group`, it waits for the write.
   Result<log::AppendResult> append(Partition& partition, std::span<uint8_t> batches, WallTime now,
-                                   log::AppendOrigin origin);
+                                   log::AppendOrigin origin, WriteGroup* group = nullptr);
 
   // --- what this broker writes itself to a partition that it leads, as with acks=all; after_append is the caller's
   // The first offset, or NOT_ENOUGH_REPLICAS, or the log's error.

@@ -5,6 +5,7 @@
 
 #include "common/base/planted_fault.h"
 #include "replica/manager/context.h"
+#include "replica/manager/maintenance/write_group.h"
 #include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/replica_manager.h"
 #include "replica/manager/tiered_log_start.h"
@@ -37,10 +38,11 @@ Result<void> ReplicaManager::prepare_append(Partition& partition) {
 }
 
 Result<log::AppendResult> ReplicaManager::append(Partition& partition, std::span<uint8_t> batches, WallTime now,
-                                                 log::AppendOrigin origin) {
+                                                 log::AppendOrigin origin, WriteGroup* group) {
+  if (!group) flusher_.finish_write(partition);  // These records would otherwise wait for the group of earlier ones.
   const auto ready = prepare_append(partition);
-  auto appended = ready ? partition.log()->append_as_leader(batches, partition.leader_epoch(), now, origin)
-                        : unexpected(ready.error());
+  const auto write = [&] { return partition.log()->append_as_leader(batches, partition.leader_epoch(), now, origin); };
+  auto appended = !ready ? unexpected(ready.error()) : group ? group->append(partition, write) : write();
   if (!appended && appended.error().code == ErrorCode::KAFKA_STORAGE_ERROR)
     on_append_error(partition, appended.error());
   return appended;
@@ -64,7 +66,8 @@ Result<void> ReplicaManager::skip_lost_offsets(Partition& partition) {
 
 Result<int64_t> ReplicaManager::append_own(Partition& partition, std::span<uint8_t> batches) {
   if (partition.under_min_isr()) return fail(ErrorCode::NOT_ENOUGH_REPLICAS, "{}", partition.name());
-  TRY(const auto appended, append(partition, batches, context_.now().wall, log::AppendOrigin::coordinator));
+  TRY(const auto appended,
+      append(partition, batches, context_.now().wall, log::AppendOrigin::coordinator, context_.write_group));
   return appended.first_offset;
 }
 
