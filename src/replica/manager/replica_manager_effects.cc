@@ -5,6 +5,7 @@
 
 #include "common/base/planted_fault.h"
 #include "replica/manager/context.h"
+#include "replica/manager/maintenance/write_group.h"
 #include "replica/manager/partitions/sendable.h"
 #include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/replica_manager.h"
@@ -40,10 +41,11 @@ Result<void> ReplicaManager::prepare_append(Partition& partition) {
 }
 
 Result<log::AppendResult> ReplicaManager::append(Partition& partition, std::span<uint8_t> batches, WallTime now,
-                                                 log::AppendOrigin origin) {
+                                                 log::AppendOrigin origin, WriteGroup* group) {
+  if (!group) flusher_.finish_write(partition);  // These records would otherwise wait for the group of earlier ones.
   const auto ready = prepare_append(partition);
-  auto appended = ready ? partition.log()->append_as_leader(batches, partition.leader_epoch(), now, origin)
-                        : unexpected(ready.error());
+  const auto write = [&] { return partition.log()->append_as_leader(batches, partition.leader_epoch(), now, origin); };
+  auto appended = !ready ? unexpected(ready.error()) : group ? group->append(partition, write) : write();
   if (!appended && appended.error().code == ErrorCode::KAFKA_STORAGE_ERROR)
     on_append_error(partition, appended.error());
   return appended;
@@ -68,7 +70,7 @@ Result<void> ReplicaManager::skip_lost_offsets(Partition& partition) {
 Result<int64_t> ReplicaManager::append_own(Partition& partition, std::span<uint8_t> batches) {
   if (partition.under_min_isr()) return fail(ErrorCode::NOT_ENOUGH_REPLICAS, "{}", partition.name());
   const Now now = context_.now();
-  TRY(const auto appended, append(partition, batches, now.wall, log::AppendOrigin::coordinator));
+  TRY(const auto appended, append(partition, batches, now.wall, log::AppendOrigin::coordinator, context_.write_group));
   keep_recent(context_, partition, now.monotonic, batches);
   return appended.first_offset;
 }
