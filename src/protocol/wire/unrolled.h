@@ -49,19 +49,19 @@ struct UnrolledField {
   static constexpr bool is_fixed = is_single && info.kind <= FieldKind::UUID;
   using Fixed = FlatField<structure, index>;
 
-  static bool is_default(const void* object) {
+  [[gnu::always_inline]] static bool is_default(const void* object) {
     if constexpr (is_fixed) return Fixed::is_default(Fixed::in(object));
     else if constexpr (is_single && info.kind == FieldKind::STRUCT)
       return UnrolledStruct<*info.structure>::is_default(static_cast<const std::byte*>(object) + info.offset);
     else return wire::is_default(info, object);
   }
 
-  static bool needs_tag(const void* object) {
+  [[gnu::always_inline]] static bool needs_tag(const void* object) {
     if constexpr (info.tagged) return !is_default(object);
     else return false;
   }
 
-  static bool write(FieldEncoder& encoder, Writer& writer, int16_t version, const void* object) {
+  [[gnu::always_inline]] static bool write(FieldEncoder& encoder, Writer& writer, int16_t version, const void* object) {
     if (!info.versions.contains(version))
       return info.ignorable || is_default(object) || encoder.write_member(info, object);
     if constexpr (info.tagged) {
@@ -74,7 +74,7 @@ struct UnrolledField {
     }
   }
 
-  static bool read(FieldDecoder& decoder, Reader& reader, int16_t version, void* object) {
+  [[gnu::always_inline]] static bool read(FieldDecoder& decoder, Reader& reader, int16_t version, void* object) {
     if (info.tagged || !info.versions.contains(version)) return true;
     if constexpr (is_fixed) {
       if (Fixed::read(reader, Fixed::in(object), version)) return true;
@@ -85,14 +85,15 @@ struct UnrolledField {
 
 template <const StructInfo& structure, size_t... index>
 struct UnrolledStruct<structure, std::index_sequence<index...>> {
-  static bool has_unknown_tags(const void* object) { return !FlatCode<structure>::unknown(object).empty(); }
+  [[gnu::always_inline]] static bool has_unknown_tags(const void* object) {
+    return !FlatCode<structure>::unknown(object).empty();
+  }
 
-  static bool is_default(const void* object) {
+  [[gnu::always_inline]] static bool is_default(const void* object) {
     return (UnrolledField<structure, index>::is_default(object) && ...) && !has_unknown_tags(object);
   }
 
-  [[gnu::flatten]] static bool write(FieldEncoder& encoder, Writer& writer, int16_t version, bool is_flexible,
-                                     const void* object) {
+  static bool write(FieldEncoder& encoder, Writer& writer, int16_t version, bool is_flexible, const void* object) {
     if (!(UnrolledField<structure, index>::write(encoder, writer, version, object) && ...)) return false;
     if ((UnrolledField<structure, index>::needs_tag(object) || ...) || has_unknown_tags(object))
       return encoder.write_tagged_fields(structure, object);
@@ -100,7 +101,7 @@ struct UnrolledStruct<structure, std::index_sequence<index...>> {
     return true;
   }
 
-  [[gnu::flatten]] static bool read(FieldDecoder& decoder, Reader& reader, int16_t version, void* object) {
+  static bool read(FieldDecoder& decoder, Reader& reader, int16_t version, void* object) {
     return (UnrolledField<structure, index>::read(decoder, reader, version, object) && ...);
   }
 };

@@ -16,14 +16,14 @@ void reserve_for(Bytes& bytes, size_t size) {
 
 }  // namespace
 
-[[gnu::noinline]] uint8_t* Writer::grow(size_t at) {
+uint8_t* Writer::grow(size_t at) {
   if (counting_) return nullptr;
   reserve_for(bytes_, used_);
   bytes_.resize(used_ + size_step);
   return bytes_.data() + at;
 }
 
-[[gnu::noinline]] void Writer::grow_with(BytesView view) {
+void Writer::grow_with(BytesView view) {
   const size_t at = std::exchange(used_, used_ + view.size());
   if (counting_) return;
   bytes_.resize(at);

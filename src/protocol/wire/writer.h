@@ -43,7 +43,7 @@ class Writer {
   size_t size() const { return used_ + external_; }
 
   // Room for so many bytes, which the caller fills; null where nothing is kept.
-  uint8_t* extend(size_t count) {
+  [[gnu::always_inline]] uint8_t* extend(size_t count) {
     const size_t at = used_;
     used_ += count;
     return used_ <= bytes_.size() ? bytes_.data() + at : grow(at);
