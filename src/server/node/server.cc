@@ -141,6 +141,7 @@ void Server::drain_broker_listeners(const std::function<void()>& drained) {
 void Server::stop() {
   spdlog::info("node {} is stopping", config_->node_id);
   observability_->stopping();
+  if (log_files_ && log_files_->write_behind()) log_files_->write_behind()->stop_waiting_for_space();
   if (broker_) {
     wait_for([this](auto left) {
       reactor_.post([this, left] {

@@ -67,12 +67,22 @@ void ChangeQueue::wait_until(Lock& lock, uint64_t number, MonotonicTime deadline
   runner_->wait(lock, deadline, has_ended);
 }
 
+// Each change that gets done has the usual wait, so a large group on a healthy disk is not late.
 void ChangeQueue::wait_briefly(Lock& lock, uint64_t number) {
   const MonotonicTime begun = runner_->now();
+  const uint64_t done_before = last_done_;
+  const auto usual_end = [&] {
+    const auto begun_changes = static_cast<int64_t>(std::min(last_done_ + 1, number) - done_before);
+    return begun + limits_.usual_wait * std::max<int64_t>(begun_changes, 1);
+  };
   wait_budget_ =
       std::min(limits_.wait_budget, wait_budget_ + (begun - std::exchange(wait_budget_counted_at_, begun)) / 10);
-  wait_until(lock, number, begun + limits_.usual_wait + wait_budget_);
-  wait_budget_ -= std::clamp<Duration>(runner_->now() - begun - limits_.usual_wait, {}, wait_budget_);
+  uint64_t done = 0;
+  do {
+    done = last_done_;
+    wait_until(lock, number, std::min(usual_end(), runner_->now() + limits_.usual_wait) + wait_budget_);
+  } while (last_done_ > done && runner_->now() < usual_end() + wait_budget_);
+  wait_budget_ -= std::clamp<Duration>(runner_->now() - usual_end(), {}, wait_budget_);
 }
 
 void ChangeQueue::defer_and_unlock(Lock& lock, uint64_t number) {
@@ -107,7 +117,10 @@ ChangeRunner::Progress ChangeQueue::run_next(Lock& lock) {
     if (is_no_space(result.error()) && release_spare(lock)) return made;
     const MonotonicTime now = runner_->now();
     entry->first_failed_at = std::min(entry->first_failed_at, now);
-    if (is_shortage(result.error()) && now < entry->first_failed_at + limits_.shortage_timeout && !is_stopping_) {
+    const bool may_wait = entry->is_grouped && is_no_space(result.error())
+                              ? waits_for_space_.load()
+                              : now < entry->first_failed_at + limits_.shortage_timeout;
+    if (is_shortage(result.error()) && may_wait && !is_stopping_) {
       lock.unlock();
       disk_.on_shortage(result.error());
       lock.lock();

@@ -57,7 +57,8 @@ class ChangeQueue {
     // Beyond these, writes and new files are refused with an error that io::is_shortage knows.
     uint64_t bytes = 64 << 20;
     size_t changes = 10'000;
-    // A deferred change that finds no space or no descriptor is repeated for this long.
+    // A deferred change that finds no space or no descriptor is repeated for this long. A grouped write waits for
+    // space until stop_waiting_for_space, because a full disk alone must not take a directory offline.
     Duration shortage_timeout = std::chrono::seconds(30);
     // The grouped writes that are not done take at most this much disk space. The spare file has the same size.
     uint64_t group_bytes = 1 << 20;
@@ -91,6 +92,8 @@ class ChangeQueue {
   void start_group();
   // Waits briefly for the grouped writes up to that number. Returns false if they are deferred now.
   bool finish_group(uint64_t number = UINT64_MAX);
+  // The process is stopping. A grouped write that finds no space fails from now on.
+  void stop_waiting_for_space() { waits_for_space_ = false; }
   // A grouped write is not done.
   bool has_group() const { return last_done_ < last_grouped_; }
 
@@ -109,6 +112,7 @@ class ChangeQueue {
     MonotonicTime queued_at;
     MonotonicTime first_failed_at = MonotonicTime::never();
     bool is_deferred = false;  // Its caller has been told that it succeeded.
+    bool is_grouped = false;
     bool is_awaited = false;
     std::optional<Result<void>> result;
   };
@@ -144,6 +148,7 @@ class ChangeQueue {
   std::atomic<bool> has_spare_ = false;
   MonotonicTime space_check_due_;
   MonotonicTime spare_due_;  // A missing spare file is not written before this time.
+  std::atomic<bool> waits_for_space_ = true;
   bool is_stopping_ = false;
 };
 

@@ -26,7 +26,7 @@ std::optional<uint64_t> ChangeQueue::add_to_group(Change& write) {
   const bool has_space = has_space_for_groups_ && has_spare_ && space_needed_with(write) <= limits_.group_bytes;
   if (!has_space || is_behind_ || failure_ || !start_thread(lock)) return std::nullopt;
   const auto entry = push(std::move(write));
-  entry->is_deferred = true;
+  entry->is_deferred = entry->is_grouped = true;
   last_grouped_ = entry->number;
   return entry->number;
 }

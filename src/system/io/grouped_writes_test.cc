@@ -139,5 +139,35 @@ TEST_F(GroupedWritesTest, large_writes_other_files_and_nearly_full_volumes_are_n
   EXPECT_FALSE(append(*a_, "1").value());
 }
 
+TEST_F(GroupedWritesTest, a_write_waits_for_space_for_longer_than_other_changes) {
+  append_grouped(*a_, "1");
+  const MonotonicTime quota_raised = now + 10 * ChangeQueue::Limits{}.shortage_timeout;
+  disk->fail_when([&](const auto&...) { return now < quota_raised ? std::optional(EDQUOT) : std::nullopt; });
+  EXPECT_TRUE(a_->sync());
+  disk->fail_when(nullptr);
+  EXPECT_EQ(on_disk(*a_), "01");
+}
+
+TEST_F(GroupedWritesTest, a_shutdown_does_not_wait_for_space) {
+  append_grouped(*a_, "1");
+  fail_writes(EDQUOT);
+  files.stop();
+  EXPECT_FALSE(a_->sync());
+}
+
+TEST_F(GroupedWritesTest, a_group_is_late_only_if_its_single_writes_are) {
+  const auto is_in_time = [this](std::chrono::milliseconds per_write) {
+    disk->fail_when([this, per_write](MemoryFileSystem::Operation operation, const std::string& /*path*/) {
+      if (operation == MemoryFileSystem::Operation::write) now = now + per_write;
+      return std::optional<int>();
+    });
+    uint64_t last = 0;
+    for (int write = 0; write < 12; ++write) last = append_grouped(*a_, "1");
+    return files.finish_group("/a", last);
+  };
+  for (int group = 0; group < 10; ++group) ASSERT_TRUE(is_in_time(std::chrono::milliseconds(4)));
+  EXPECT_FALSE(is_in_time(std::chrono::milliseconds(50)));
+}
+
 }  // namespace grouped_writes_test
 }  // namespace castellan::io

@@ -94,8 +94,13 @@ void WriteBehindFiles::set_event_loop(bool is_event_loop) { thread_is_event_loop
 
 bool WriteBehindFiles::defers() const { return thread_is_event_loop && is_started_; }
 
+void WriteBehindFiles::stop_waiting_for_space() {
+  for (ChangeQueue& queue : queues_) queue.stop_waiting_for_space();
+}
+
 void WriteBehindFiles::stop() {
   is_started_ = false;
+  stop_waiting_for_space();
   for (ChangeQueue& queue : queues_) std::ignore = queue.wait_for_deferred();  // its next change has the error
 }
 

@@ -50,6 +50,8 @@ class WriteBehindFiles final : public ForwardingFiles {
     listener_ = std::move(listener);
     is_started_ = true;
   }
+  // A shutdown calls this first, because it waits for threads that may wait for a grouped write. Any thread.
+  void stop_waiting_for_space();
   void stop();
 
   // These describe the directory that contains the path. See ChangeQueue.
