@@ -43,6 +43,7 @@ struct LaggingFollower : TestCluster {
       batch_bytes = batch.size();
       EXPECT_EQ(error_of(call<wire::ProduceResponse>(1, broker::produce("t", 0, batch, 1), 9)), ErrorCode::NONE);
     }
+    partition(1, "t").recent_batches() = {};  // The followers read the files, as they do a second later.
   }
   void flip(int64_t offset, size_t byte_of_batch, uint8_t bit, int32_t broker = 1) {
     const std::string path = "/data/t-0/" + log::segment_file_name(offset / 8 * 8, log::log_suffix);
