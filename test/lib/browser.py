@@ -35,6 +35,10 @@ FLAGS = [
 ]
 
 
+class PageLeftError(Exception):
+    """A navigation has cancelled the call."""
+
+
 class Browser:
     def __init__(self) -> None:
         need_program("chromium")
@@ -73,6 +77,8 @@ class Browser:
             event = message.get("params", {})
             if "exceptionDetails" in event or event.get("entry", {}).get("source") == "security":
                 self.faults.append(event)
+        if "target navigated" in message.get("error", {}).get("message", ""):
+            raise PageLeftError(f"{method}: {message}")
         assert "result" in message, f"{method}: {message}"
         return message["result"]
 
@@ -90,7 +96,10 @@ class Browser:
         wait_until(lambda: self.run("!window.isLeft && document.readyState == 'complete'"), 60, f"{url} is loaded")
 
     def run(self, script: str) -> Any:
-        answer = self.call("Runtime.evaluate", expression=script, returnByValue=True)
+        try:
+            answer = self.call("Runtime.evaluate", expression=script, returnByValue=True)
+        except PageLeftError:  # An earlier click has replaced the page before the script ran.
+            answer = self.call("Runtime.evaluate", expression=script, returnByValue=True)
         assert "exceptionDetails" not in answer, f"{script}: {answer}"
         return answer["result"].get("value")
 
