@@ -64,13 +64,13 @@ int run_salvage(std::span<const std::string> arguments, Environment& environment
     for (const log::DamagedRange& range : report->damage) {
       environment.out << range.text() << "\n";
       if (apply)
-        environment.out << fmt::format("  Discarded. The bytes are kept in {}.\n", log::damaged_bytes_path(range));
+        environment.out << fmt::format("  Given up. The bytes are kept in {}.\n", log::damaged_bytes_path(range));
     }
     for (const log::UnknownOutcome& outcome : report->unknown_outcomes) environment.out << outcome.text() << "\n";
     damage_left |= !apply && !report->damage.empty();
   }
   if (!damage_left) return 0;
-  return end_with(1, "Nothing was discarded. If no other replica has these offsets, run again with --yes.\n",
+  return end_with(1, "Nothing was given up. If no other replica has these offsets, run again with --yes.\n",
                   environment);
 }
 

@@ -114,8 +114,7 @@ void Runtime::take_slice(int32_t index, const Result<Bytes>& slice) {
     }
     logging::server.error(
         "the coordinator state in {} is unavailable: {}. Another replica takes over if one is in sync and intact; "
-        "without "
-        "one, see `castellan salvage`",
+        "without one, see `castellan salvage`",
         partition->name(), taken.error().message);
     partitions_.suspect_damage(*partition);
     loading_.erase(index);

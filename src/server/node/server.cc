@@ -96,7 +96,8 @@ void Server::start() {
   reader_ = std::make_unique<quorum::ImageReader>([this] { reactor_.post([this] { on_news(); }); });
   metadata_->add_reader(reader_.get());
   reactor_.post([this] {
-    for (auto& listener : broker_listeners_) listener->turn_away_after(patience_for(broker_->partitions().directories()));
+    const Duration timeout = patience_for(broker_->partitions().directories());
+    for (auto& listener : broker_listeners_) listener->turn_away_after(timeout);
     broker_->start([this] { dynamic_listeners_->start([this] { announce(); }); }, [this](const std::string& reason) { fail_with(reason); });
   });
 }

@@ -48,7 +48,7 @@ class OnlyReplica(unittest.TestCase):
         self.node.stop()
         with self.assertRaisesRegex(AssertionError, "(?s)-> 1.*offsets 5 to 5"):
             RECOVERY.run("salvage /", {FOLDER: self.segment.parent})
-        self.assertIn("Discarded", RECOVERY.run("salvage --yes", {FOLDER: self.segment.parent}))
+        self.assertIn("Given up", RECOVERY.run("salvage --yes", {FOLDER: self.segment.parent}))
         self.start_and_expect(KEYS.replace("f", ""))
 
 
