@@ -57,6 +57,12 @@ def node_of(nodes, place):
     return wait_until(attempt, 90, f"a node for {place}", interval=0.1)
 
 
+def _request_timeout(node):
+    """Apache Kafka 3.7 loads its transaction coordinator again when the ISR changes, and never responds to a request
+    whose append was pending (KAFKA-15468). A client repeats it after its default timeout. Other nodes must respond."""
+    return 30 if node.kind.startswith("kafka-3.7.") else 90
+
+
 class Client:
     """For one thread at a time."""
 
@@ -76,7 +82,8 @@ class Client:
         def attempt():
             try:
                 if place not in self.connections:
-                    self.connections[place] = node_of(self.nodes, place).connect(timeout=90)
+                    node = node_of(self.nodes, place)
+                    self.connections[place] = node.connect(timeout=_request_timeout(node))
                 answer = ask(self.connections[place], api, version, **fields)
                 error = _error_in(answer)
                 if not error:
