@@ -5,6 +5,7 @@
 
 #include "common/logging/logger.h"
 #include "log/start_mark.h"
+#include "replica/manager/bind_to_log.h"
 #include "replica/manager/remote_tier.h"
 
 namespace castellan::store {
@@ -14,11 +15,10 @@ void mark_log_start(ReplicaManager& partitions, Partition& partition) {
   if (!log.config().is_tiered || log.log_start_offset() <= partition.stored_log_start()) return;
   // A failure must not stop the deletion that frees the disk.
   if (!log::write_start_mark(log).value_or(false)) return;
-  const auto on_stored = [&partitions, id = partition.log_id()](const Result<void>& stored) {
-    Partition* same = stored ? partitions.still_with(id) : nullptr;
-    if (same && same->stored_log_start() == same->log()->log_start_offset())
-      std::ignore = log::remove_start_mark(same->log()->folder());
-  };
+  const auto on_stored = bind_to_log(partitions, partition, [](Partition& same, const Result<void>& stored) {
+    if (stored && same.stored_log_start() == same.log()->log_start_offset())
+      std::ignore = log::remove_start_mark(same.log()->folder());
+  });
   partitions.store_log_start(partition, on_stored, Checkpoints::Wait::until_stored);
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
+#include "replica/manager/bind_to_log.h"
 #include "replica/manager/context.h"
 #include "system/io/write_behind_files.h"
 
@@ -79,9 +80,8 @@ void Resignations::decide(Partition& partition) {
   if (actions.resign == Resign::until_repaired) partitions_.note_damage(partition);
   if (actions.resign) report(partition, directory_lost);
   if (actions.review_at) {
-    context_.deadlines.add(*actions.review_at, [this, id = partition.log_id()] {
-      if (auto* same = partitions_.still_with(id)) update(*same);
-    });
+    const auto review = [this](Partition& same) { update(same); };
+    context_.deadlines.add(*actions.review_at, bind_to_log(partitions_, partition, review));
   }
   if (actions.rejoin) {
     logging::server.info("{} may join the ISR again", partition.name());
@@ -109,14 +109,14 @@ void Resignations::wait_for_space(Partition& partition) {
 
 // Every replica has resigned, and this one lacks acknowledged records. Another may have them and only be offline.
 void Resignations::offer_what_is_left(Partition& partition) {
-  const auto offer = [this, id = partition.log_id(), leader_epoch = partition.leader_epoch()] {
-    auto* same = partitions_.still_with(id);
-    if (!same || same->leader_epoch() != leader_epoch || !same->replica().is_incomplete()) return;
-    same->step(Replica::LossAccepted{});
-    logging::server.error("{}: no replica has all records; this one offers to lead with what it has", same->name());
-    update(*same);
+  const auto offer = [this, leader_epoch = partition.leader_epoch()](Partition& same) {
+    if (same.leader_epoch() != leader_epoch || !same.replica().is_incomplete()) return;
+    same.step(Replica::LossAccepted{});
+    logging::server.error("{}: no replica has all records; this one offers to lead with what it has", same.name());
+    update(same);
   };
-  context_.deadlines.add(context_.now().monotonic + wait_for_complete_replica, offer);
+  context_.deadlines.add(context_.now().monotonic + wait_for_complete_replica,
+                         bind_to_log(partitions_, partition, offer));
 }
 
 void Resignations::on_directory_behind(const std::string& path) {

@@ -6,6 +6,7 @@
 #include "common/base/backoff.h"
 #include "common/base/planted_fault.h"
 #include "log/directory/partition_metadata.h"
+#include "replica/manager/bind_to_log.h"
 #include "replica/manager/context.h"
 #include "replica/manager/replica_manager.h"
 #include "system/io/write_behind_files.h"
@@ -205,13 +206,13 @@ void Flusher::retry_later(Partition& partition) {
   backoff = next_backoff(backoff, first_flush_backoff, max_flush_backoff);
   const MonotonicTime due = context_.now().monotonic + backoff;
   partition.flush_.retry_at = due;
-  context_.deadlines.add(due, [this, id = partition.log_id(), due] {
-    auto* failed = partitions_.still_with(id);
-    if (!failed || !failed->flush_.failed || failed->flush_.retry_at != due) return;
-    if (failed->awaits_sync()) return start(*failed);
-    failed->flush_.failed = false;
-    flush(*failed);
-  });
+  const auto retry = [this, due](Partition& same) {
+    if (!same.flush_.failed || same.flush_.retry_at != due) return;
+    if (same.awaits_sync()) return start(same);
+    same.flush_.failed = false;
+    flush(same);
+  };
+  context_.deadlines.add(due, bind_to_log(partitions_, partition, retry));
 }
 
 void Flusher::limit_high_watermark(Partition& partition) {
