@@ -18,6 +18,7 @@
 #include "server/node/server.h"
 #include "server/node/logging/server_log.h"
 #include "replica/manager/replica_manager.h"
+#include "system/io/posix/volume_limits.h"
 #include "system/io/space_limited_files.h"
 
 namespace castellan::node {
@@ -230,7 +231,8 @@ Result<void> Server::open_broker() {
     limit_addresses(broker_address_rates_, image, config);
   };
   log_files_.emplace(open_files_, *clock_, io::WriteBehindFiles::Options{
-      .directories = config_->log_dirs, .size_of = io::posix_file_size, .is_closed = io::OpenFileCache::is_closed});
+      .directories = config_->log_dirs, .size_of = io::posix_file_size, .is_closed = io::OpenFileCache::is_closed,
+      .is_free_space_reliable = [](const std::string& directory) { return io::is_free_space_reliable(directory); }});
   broker::Surroundings surroundings{.files = log_files_->files(), .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *heartbeat_keeper_,
                                     .brokers = *replica_channel_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_};
   surroundings.keeps_reserve = true;

@@ -2,8 +2,8 @@
 // Castellan authors
 
 // The grouped writes of a ChangeQueue. Their callers cannot handle a full disk, so a write is grouped only while it is
-// sure to find space. The volume's free space shows that another program is filling it. A quota gives no such warning,
-// so the queue also keeps a spare file, and removes it when a write needs its space.
+// sure to find space. The volume's free space shows that another program is filling it. fallocate(2) gives no such
+// warning, so the queue also keeps a spare file, and removes it when a write needs its space.
 
 #include "common/base/check.h"
 #include "system/io/change_queue.h"
@@ -20,7 +20,7 @@ constexpr std::chrono::minutes spare_backoff{1};
 
 std::optional<uint64_t> ChangeQueue::add_to_group(Change& write) {
   CHECK(write.kind == Change::Kind::write, "only a write can be grouped");
-  if (is_behind()) return std::nullopt;
+  if (limits_.group_bytes == 0 || is_behind()) return std::nullopt;
   std::unique_lock lock(mutex_);
   check_space_for_groups(lock);
   const bool has_space = has_space_for_groups_ && has_spare_ && space_needed_with(write) <= limits_.group_bytes;

@@ -12,8 +12,8 @@ namespace grouped_writes_test {
 
 class GroupedWritesTest : public testing::Test, public TestWriteBehind {
  protected:
-  // Both segments have the byte "0", and both directories have their spare file.
-  GroupedWritesTest() : TestWriteBehind({"/a", "/b"}, {.group_bytes = 64 << 10}) {
+  // Both segments have the byte "0", and their directories have a spare file.
+  GroupedWritesTest() : TestWriteBehind({"/a", "/b", "/quota"}, {.group_bytes = 64 << 10}) {
     files.start({.on_shortage = [](const auto&...) {}, .on_behind = [this](const auto& path) { behind_ += path; }});
     a_ = make_segment("/a");
     b_ = make_segment("/b");
@@ -105,7 +105,7 @@ TEST_F(GroupedWritesTest, after_a_failed_write_nothing_later_reaches_the_disk) {
   EXPECT_EQ(on_disk(*a_), "0");
 }
 
-TEST_F(GroupedWritesTest, a_group_that_meets_a_quota_gets_the_spare_space_and_later_writes_get_the_error) {
+TEST_F(GroupedWritesTest, a_group_on_a_full_disk_gets_the_spare_space_and_later_writes_get_the_error) {
   const uint64_t number = append_grouped(*a_, "1");
   disk->set_capacity(2 * ((64 << 10) + 1));
   EXPECT_TRUE(files.finish_group("/a", number));
@@ -167,6 +167,17 @@ TEST_F(GroupedWritesTest, a_group_is_late_only_if_its_single_writes_are) {
   };
   for (int group = 0; group < 10; ++group) ASSERT_TRUE(is_in_time(std::chrono::milliseconds(4)));
   EXPECT_FALSE(is_in_time(std::chrono::milliseconds(50)));
+}
+
+TEST_F(GroupedWritesTest, under_a_quota_a_write_gets_its_own_error_and_deletions_continue) {
+  ASSERT_TRUE(disk->make_directories("/quota"));
+  const auto file = files.open("/quota/0.log", OpenMode::create).value();
+  EXPECT_FALSE(append(*file, "0").value());
+  fail_writes(EDQUOT);
+  const auto refused = append(*file, "1");
+  EXPECT_TRUE(!refused && is_no_space(refused.error()));
+  EXPECT_TRUE(files.remove(file->path()));
+  EXPECT_TRUE(disk->list("/quota").value().empty());
 }
 
 }  // namespace grouped_writes_test

@@ -21,6 +21,7 @@ class TestWriteBehind {
                  TRY(const auto file, disk->open(path, OpenMode::read_only));
                  return file->size();
                },
+               .is_free_space_reliable = [](const std::string& directory) { return directory != "/quota"; },
                .limits = limits,
                .make_runner =
                    [this](const std::string& directory) { return std::make_unique<Runner>(*this, directory); }}) {

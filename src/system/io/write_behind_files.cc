@@ -85,7 +85,9 @@ WriteBehindFiles::WriteBehindFiles(FileSystem& below, Options options)
     const auto remove_spare = [&below, spare] { return below.remove(spare); };
     auto runner = options_.make_runner ? options_.make_runner(directory)
                                        : make_change_thread(fmt::format("writer{}", queues_.size()));
-    queues_.emplace_back(std::move(runner), options_.limits,
+    ChangeQueue::Limits limits = options_.limits;
+    if (options_.is_free_space_reliable && !options_.is_free_space_reliable(directory)) limits.group_bytes = 0;
+    queues_.emplace_back(std::move(runner), limits,
                          ChangeQueue::Disk{free_bytes, on_shortage, on_behind, write_spare, remove_spare});
   }
 }

@@ -32,6 +32,8 @@ class WriteBehindFiles final : public ForwardingFiles {
     std::function<Result<uint64_t>(const std::string& path)> size_of;
     // Whether the layer below has closed this file, and opens it again at its next use. None: it closes no file.
     bool (*is_closed)(const File& file) = nullptr;
+    // Writes are grouped only if this holds for their directory (posix/volume_limits.h). None: it always holds.
+    std::function<bool(const std::string& directory)> is_free_space_reliable;
     ChangeQueue::Limits limits;
     // None: each directory gets a thread.
     std::function<std::unique_ptr<ChangeRunner>(const std::string& directory)> make_runner;
