@@ -15,6 +15,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from results import add_row
+
 ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT / "test"))
 from lib.cluster import Cluster  # noqa: E402
@@ -114,6 +116,7 @@ class Figures:
                 entry[Echo.kind] = self.values[question, Echo.kind]
                 print(f"  {'':44} the machine's limit {self.median(question, Echo.kind):10.3f}", flush=True)
             result.append(entry)
+            add_row(question, units[question], medians)
         out = ROOT / "build" / "bench"
         out.mkdir(parents=True, exist_ok=True)
         (out / f"{Path(sys.argv[0]).stem}.json").write_text(json.dumps(result, indent=1))

@@ -19,6 +19,7 @@ from keyed_search import FIRST_RATE, P99_LIMIT_MS, MachineLoad, Point, highest_s
 from lib.cluster import Cluster
 from lib.node import wait_until
 from many_partitions import cpu_seconds
+from results import add_row
 
 Series = dict[str, Any]  # "points", "highest_rate", and "error" if a load has failed
 
@@ -27,6 +28,7 @@ WARM_UP_SECONDS = SECONDS / 5  # before each rate
 FIRST_WARM_UP_SECONDS = 6 * SECONDS  # of a new cluster
 LEAST_JVM_WARM_UP_SECONDS = 20
 FIRST_WARM_UP_RATE = 2000
+LOW_RATE = 500  # The tables compare the servers at this rate.
 MAX_TOPIC_RECORDS = 5_000_000  # Their three replicas take 16 GB.
 PROPERTIES = {"offsets.topic.num.partitions": "50", "log.segment.delete.delay.ms": "0"}
 DISK_LAYOUTS = ("replicas", "journal")
@@ -138,6 +140,21 @@ def print_highest(name: str, series: Series) -> None:
     print(line)
 
 
+def store_results(row: Row, all_series: dict[str, Series]) -> None:
+    servers = {kind: all_series[kind] for kind in KINDS if "error" not in all_series[kind]}
+    points = {kind: {point["offered"]: point for point in series["points"]} for kind, series in servers.items()}
+    highest = {kind: series["highest_rate"] for kind, series in servers.items()}
+    missed = {kind: [point for rate, point in points[kind].items() if rate > highest[kind]] for kind in servers}
+    short = tuple(kind for kind in servers if missed[kind] and missed[kind][0]["short_of_cpu"])
+    add_row(f"{row.title}: highest rate", "records/s", highest, short)
+    low = {kind: points[kind][LOW_RATE] for kind in servers if LOW_RATE in points[kind]}
+    short = tuple(kind for kind, point in low.items() if point["short_of_cpu"])
+    for key, question, unit in (("p99_ms", "p99", "ms"), ("server_cores", "CPU of the servers", "cores")):
+        add_row(f"{question} at {LOW_RATE} records/s", unit, {kind: point[key] for kind, point in low.items()}, short)
+    for layout in DISK_LAYOUTS if row.is_synced else ():
+        add_row(f"the disk's limit, layout {layout}", "records/s", {"castellan": all_series[layout]["highest_rate"]})
+
+
 def meets_target(all_series: dict[str, Series]) -> bool:
     """One comparison that is met suffices. It is true if there is nothing to compare."""
     targets = {OTHER: TIMES_THE_OTHER, **({"replicas": SHARE_OF_DISK} if OTHER == "kafka" else {})}
@@ -169,6 +186,7 @@ def measure_rates(rows: Sequence[Row]) -> bool:
         for name, series in all_series.items():
             print_highest(name, series)
         is_good &= meets_target(all_series) and not any("error" in series for series in all_series.values())
+        store_results(row, all_series)
         results["rows"][row.name] = {"title": row.title, "series": all_series}
         data.write_text(json.dumps(results, indent=1))
     python = DEBIAN_PYTHON if DEBIAN_PYTHON.exists() else Path(sys.executable)

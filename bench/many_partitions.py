@@ -9,6 +9,7 @@ import figures  # noqa: F401 (sets the module path and the program)
 from lib import wire
 from lib.cluster import Cluster
 from lib.node import wait_until
+from results import add_row
 
 Key = tuple[str, int]  # topic and partition
 PARTITIONS_PER_REQUEST = 500
@@ -25,6 +26,7 @@ class Targets:
         self.missed |= value > limit
         verdict = "MISSED" if value > limit else "met"
         print(f"  {question:60} {value:10.2f} (aim at most {limit}: {verdict})", flush=True)
+        add_row(question, "", {"castellan": value})
 
 
 def cpu_seconds(cluster: Cluster) -> float:

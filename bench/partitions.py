@@ -32,6 +32,7 @@ from many_partitions import (
     wait_until_folders_are_synced,
     write_to_each,
 )
+from results import add_row
 
 SIZES = [int(size) for size in os.environ.get("BENCH_SIZES", "600,3000,6000").split(",")]
 LARGE = int(os.environ.get("BENCH_LARGE", "100000"))
@@ -172,7 +173,7 @@ def is_in_each_isr(cluster: Cluster, node: Node, size: int) -> bool:
     return len(states) == size and all(len(in_sync) == len(replicas) for _, replicas, in_sync in states)
 
 
-def restart(cluster: Cluster, node: Node, size: int) -> None:
+def restart(cluster: Cluster, node: Node, size: int) -> dict[str, float]:
     begun = time.monotonic()
     if code := node.stop(timeout=900):
         raise AssertionError(f"node {node.properties['node.id']} has exited with {code}:\n{node.log_tail()}")
@@ -186,6 +187,7 @@ def restart(cluster: Cluster, node: Node, size: int) -> None:
         f"in each ISR after {time.monotonic() - stopped:.1f} s ({node.cpu_seconds():.1f} CPU s)",
         flush=True,
     )
+    return {"stop": stopped - begun, "start": node.seconds_to_ready, "CPU time of a start": start_cpu_seconds}
 
 
 def large(targets: Targets) -> None:
@@ -201,11 +203,13 @@ def large(targets: Targets) -> None:
         print(f"  CPU time of a record: {milliseconds_per_record(cluster, keys, SECONDS):.3f} ms", flush=True)
         load = Load(cluster, keys)
         load.start()
-        for node in cluster.nodes:
-            restart(cluster, node, LARGE)
+        restarts = [restart(cluster, node, LARGE) for node in cluster.nodes]
         load.stopping.set()
         load.join()
         print(f"  {len(load.waits)} records during the restarts; the longest wait was {max(load.waits):.1f} s")
+        for question in restarts[0]:
+            add_row(question, "s", {"castellan": statistics.median(times[question] for times in restarts)})
+        add_row("slowest write of the rolling restart", "s", {"castellan": max(load.waits)})
         targets.at_most("records that were not acknowledged", load.failed, 0)
         lines = sorted(line for node in cluster.nodes for line in node.log_text().splitlines())
         expired = sum("is fenced: its session" in line for line in lines)
