@@ -259,20 +259,6 @@ TEST_F(OutdatedFollower, a_broker_that_has_seen_the_first_catalog_appear_claims_
   EXPECT_TRUE(eventually([&] { return !cluster_->bucket.objects.empty(); }));
 }
 
-TEST_F(OutdatedFollower, a_broker_remembers_the_first_catalog_across_restarts_until_it_has_claimed) {
-  cluster_->elect("t", -1, {});
-  cluster_->delete_topic("__remote_log_metadata");
-  fail_store(StoreFault::error);
-  cluster_->restart(3, [&] { cluster_->bucket.objects.clear(); });
-  cluster_->create_topic("__remote_log_metadata", {3}, {{"retention.ms", "-1"}});
-  cluster_->restart(3, [&] { heal_store(); });
-  EXPECT_TRUE(eventually([&] { return !cluster_->bucket.objects.empty(); }));
-  cluster_->run_for(1s);
-  cluster_->restart(3, [&] { cluster_->bucket.objects.clear(); });
-  cluster_->run_for(10s);
-  EXPECT_TRUE(cluster_->bucket.objects.empty());
-}
-
 TEST_F(OutdatedFollower, an_empty_one_does_not_keep_a_new_cluster_from_its_bucket) {
   fail_store(StoreFault::error);
   cluster_->bucket.objects.clear();

@@ -28,9 +28,9 @@ std::string Ownership::metadata_folder() const {
 void Ownership::on_image() {
   if (!first_offset_) {
     first_offset_ = context_.image().last_offset.value;
-    first_catalog_.on_first_image(catalog_id());
+    if (catalog_id().value.is_zero()) new_catalog_.emplace();
   }
-  first_catalog_.on_image(catalog_id());
+  if (new_catalog_ == TopicId()) new_catalog_ = catalog_id();
   if (catalog_id() != id_) check();
 }
 
@@ -173,7 +173,6 @@ void Ownership::postpone(const Error& error) {
 
 void Ownership::set_standing(Standing standing) {
   confirmed_at_ = standing == Standing::owner ? std::optional(context_.now().monotonic) : std::nullopt;
-  if (standing != Standing::unknown) first_catalog_.on_decided();
   if (std::exchange(standing_, standing) == standing) return;
   if (is_owner()) logging::server.info("this cluster owns its remote storage, with the owner id {}", id_);
   on_changed();

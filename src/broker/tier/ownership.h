@@ -11,7 +11,6 @@
 
 #pragma once
 
-#include "broker/tier/first_catalog.h"
 #include "broker/tier/metadata_position.h"
 #include "broker/tier/services.h"
 #include "remote/objects/store_client.h"
@@ -97,7 +96,8 @@ class Ownership final : public objects::Writer::Guard {
   objects::MetadataPosition compared_;         // This broker has last searched for this position, or written it.
   PositionOrigin origin_{};                    // of that position
   std::optional<MonotonicTime> confirmed_at_;  // Invariant: it is set exactly for an owner.
-  FirstCatalog first_catalog_{context_};
+  // It is set if this process began without a catalog, and names the first one. Nothing was uploaded before that one.
+  std::optional<TopicId> new_catalog_;
   bool is_checking_ = false;
   std::optional<Deadlines::Id> next_check_;
   std::vector<io::Done<>> removals_;  // They wait for a check.

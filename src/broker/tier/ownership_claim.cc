@@ -125,7 +125,7 @@ void Ownership::sample_leaders() {
     }
   }
   if (!offloaded.empty()) return list_any(std::move(offloaded));
-  if (first_catalog_.is(id_)) return claim();
+  if (id_ == new_catalog_) return claim();
   if (!lost.empty()) return list_any(std::move(lost));
   // A partition in its first epoch may have been created after the others have lost their disks.
   if (highest_whole_epoch >= std::min(highest_epoch, 1)) return claim();
@@ -170,7 +170,7 @@ void Ownership::refuse_misplaced(std::string_view missing) {
 
 // The catalog can still have the segments of deleted topics, and an owner would remove them.
 void Ownership::claim_without_tiered_topic() {
-  if (first_catalog_.is(id_) || services_.metadata.has_read_all()) return claim_unless_continued();
+  if (id_ == new_catalog_ || services_.metadata.has_read_all()) return claim_unless_continued();
   postpone({ErrorCode::OPERATION_NOT_ATTEMPTED, "the catalog is being loaded"});
 }
 
