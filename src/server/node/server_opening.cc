@@ -26,6 +26,12 @@ namespace castellan::node {
 constexpr auto heartbeat_key = static_cast<int16_t>(wire::ApiKey::BROKER_HEARTBEAT);
 constexpr double fsync_bounds[] = {0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10};
 
+static bool can_group_writes(const std::string& directory) {
+  if (io::is_free_space_reliable(directory)) return true;
+  logging::server.info("small appends to {} cost more CPU time, because it may have a quota, or is not on ext4 or XFS", directory);
+  return false;
+}
+
 static io::OpenFileCache::Options open_file_options() {
   const auto capacity = static_cast<size_t>(descriptor_shares().open_files());
   const auto on_full = [capacity] {
@@ -232,7 +238,7 @@ Result<void> Server::open_broker() {
   };
   log_files_.emplace(open_files_, *clock_, io::WriteBehindFiles::Options{
       .directories = config_->log_dirs, .size_of = io::posix_file_size, .is_closed = io::OpenFileCache::is_closed,
-      .is_free_space_reliable = [](const std::string& directory) { return io::is_free_space_reliable(directory); }});
+      .is_free_space_reliable = can_group_writes});
   broker::Surroundings surroundings{.files = log_files_->files(), .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *heartbeat_keeper_,
                                     .brokers = *replica_channel_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_};
   surroundings.keeps_reserve = true;
