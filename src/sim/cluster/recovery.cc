@@ -6,6 +6,7 @@
 #include "replica/manager/topic_names.h"
 #include "sim/cluster/durability.h"
 #include "sim/cluster/replica_files.h"
+#include "sim/tiered/first_claim.h"
 
 namespace castellan::sim::cluster {
 
@@ -26,7 +27,7 @@ class Recovery {
           cluster_.start_all();
           return workloads_.admin.idle() ? cluster_.unhealthy_because() : "an admin request has no response";
         },
-        [&] { return restart_after_failed_read_back(); });
+        [&] { return restart_after_failed_read_back() || take_over_unused_bucket(environment_, cluster_); });
     await(environment_, "recovery", [&] { return tier_.resume_uploads(); });
     workloads_.expect_progress();
     await(environment_, "progress", [&] { return workloads_.lacks_progress(); });
