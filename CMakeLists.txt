@@ -77,6 +77,7 @@ if(BUILD_TESTING)
   add_subdirectory(fuzz)
 endif()
 add_subdirectory(bench)
+include(profiled)
 
 # Every package starts from the tree of this script, so `cmake --install` uses it too.
 install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND
