@@ -238,6 +238,8 @@ void read_one(Processor& processor, FetchTarget& target, const FetchLimits& limi
     return;
   }
   auto read = log.read(target.offset, most, limit, first);
+  // A segment can exceed segment.bytes (Log::maybe_roll). A follower of Apache Kafka stops at a response of that size.
+  if (read && copies) read->length = std::min(read->length, std::max<uint32_t>(log.config().segment_bytes, read->first_size));
   if (read && !from_follower && partition.topic() == store::remote_log_metadata_topic) {
     if (auto checked = check_first_checksum(log, *read); !checked) read = unexpected(std::move(checked).error());
   }
