@@ -25,6 +25,7 @@ void TierChecker::start() {
 void TierChecker::check() {
   for (auto& [name, remote] : remote_) {
     remote.update();
+    if (name.topic == unclean_topic && environment_.plan.has(Disturbance::lost_object)) note_inherited_holes(name);
     for (const auto& broker : cluster_.brokers) {
       const log::Log* log = cluster_.log_of(broker->id(), name);
       if (!log) continue;
@@ -36,6 +37,23 @@ void TierChecker::check() {
   environment_.at_top_level(std::chrono::milliseconds(250), [this] { check(); });
 }
 
+// After an unclean election, a leader continues behind the archive, of which the store may have lost a part. That
+// leader has deleted nothing. The final read still requires those offsets, so another replica must upload them again.
+void TierChecker::note_inherited_holes(const TopicPartition& name) {
+  for (const auto& broker : cluster_.brokers) {
+    const log::Log* log = cluster_.log_of(broker->id(), name);
+    const int64_t former_end = std::exchange(unclean_ends_[broker->id()], log ? log->log_end_offset() : 0);
+    if (!log || cluster_.metadata(name).leader().value != broker->id()) continue;
+    const int64_t start = log->segments().start_offset();
+    const int32_t epoch = cluster_.metadata(name).leader_epoch().value;
+    if (start < log->log_end_offset() && log->leader_epochs().epoch_for_offset(start) != epoch) continue;
+    for (int64_t offset = former_end; offset < start; ++offset) {
+      const RemoteRecords::Uploaded* uploaded = remote_.at(name).find(offset, log->leader_epochs());
+      if (!uploaded || uploaded->copies == 0) inherited_holes_.insert(offset);
+    }
+  }
+}
+
 // It holds for each replica by itself, because any of them may be the last one.
 void TierChecker::check_copies(int broker, const TopicPartition& name, const log::Log& log, bool is_current) {
   RemoteRecords& remote = remote_.at(name);
@@ -43,6 +61,7 @@ void TierChecker::check_copies(int broker, const TopicPartition& name, const log
     const RemoteRecords::Uploaded* uploaded = remote.find(offset, log.leader_epochs());
     if ((uploaded && uploaded->copies > 0) || is_due_for_deletion(name, offset, uploaded)) continue;
     if (reader.lost_in_both_tiers.contains({name, offset})) continue;
+    if (name.topic == unclean_topic && inherited_holes_.contains(offset)) continue;
     if (!is_current) {  // The world may have run while this checker waited for the partition's lock.
       remote.update();
       return check_copies(broker, name, log, true);

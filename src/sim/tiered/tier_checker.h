@@ -38,6 +38,7 @@ class TierChecker {
 
  private:
   void check();
+  void note_inherited_holes(const TopicPartition& name);
   void check_copies(int broker, const TopicPartition& name, const log::Log& log, bool is_current);
   bool is_due_for_deletion(const TopicPartition& name, int64_t offset, const RemoteRecords::Uploaded* uploaded);
 
@@ -49,6 +50,8 @@ class TierChecker {
   Cluster& cluster_;
   Workloads& workloads_;
   std::map<TopicPartition, RemoteRecords> remote_;
+  std::map<int, int64_t> unclean_ends_;  // each running broker's log end of the unclean topic, at the last check
+  std::set<int64_t> inherited_holes_;
   std::set<std::string> unresumed_;  // topics
 };
 
