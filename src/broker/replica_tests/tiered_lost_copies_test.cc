@@ -59,6 +59,36 @@ TEST_F(TieredLostCopies, a_follower_uploads_the_offsets_that_only_it_has) {
   EXPECT_EQ(consume(1), (Values{"a", "b", "-", "z"}));
 }
 
+TEST_F(TieredLostCopies, a_follower_uploads_again_if_it_finds_only_one_lost_copy_in_each_interval) {
+  begin({1, 2}, {{"local.retention.bytes", "-1"}});
+  write_segments({"a", "b"});
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -6) == 2; }));
+  ASSERT_TRUE(log(1).local().delete_below(2, cluster_->at(1).now().wall));
+  // The first three copies of "a" vanish.
+  int lost = 0;
+  cluster_->store_faults = [&](StoreOperation operation, const std::string& key) {
+    if (lost == 3 || key.contains("/00000000000000000001-")) return StoreFault::error;
+    if (operation == StoreOperation::get && key.ends_with(".rsm-manifest"))
+      lost += static_cast<int>(cluster_->bucket.objects.erase(key));
+    return StoreFault::none;
+  };
+  cluster_->set_config("t", "local.retention.bytes", "1");
+  ASSERT_TRUE(eventually([&] { return lost == 3; }));
+  cluster_->restart(2, [] {});
+
+  // The verification of "b" is slow, so a round is still running when it finds a lost copy of "a".
+  ASSERT_TRUE(eventually([&] {
+    heal_store();
+    cluster_->store_faults = [](StoreOperation /*operation*/, const std::string& key) {
+      return key.contains("/00000000000000000001-") ? StoreFault::hold : StoreFault::none;
+    };
+    cluster_->run_for(50ms);
+    return is_offloaded(2);
+  }));
+  heal_store();
+  EXPECT_EQ(consume(1), (Values{"a", "b", "-"}));
+}
+
 TEST_F(TieredLostCopies, a_follower_that_restarts_behind_the_remote_tier_keeps_only_records_whose_copy_is_lost) {
   for (const bool is_lost : {false, true}) {
     begin({1, 2});

@@ -26,7 +26,6 @@ class LocalRetention {
   void start(Partition& partition, int64_t expired_end);
   // It verifies the copies of all local offsets in turn, and deletes nothing. A store error ends it.
   void verify_copies(const Partition& partition);
-  bool is_running(const TopicIdPartition& id) const { return running_.contains(id); }
   // Why the first local segment is not deleted, although it is due and uploaded.
   Stall obstacle(const Partition& partition) const;
   void forget(const TopicIdPartition& id) { progress_.erase(id); }

@@ -70,6 +70,12 @@ class RemoteLogManager final : public store::RemoteTier {
     VerificationSchedule verifications;
     int64_t needed_segment = -1;  // the base offset of the segment that is uploaded for them
   };
+  // An offset that was due for deletion and had no trusted copy. Only the deletion of that offset ends the count,
+  // because a bad copy is trusted again until its next verification.
+  struct MissingCopy {
+    int64_t offset = -1;
+    int passes = 0;
+  };
   // A replica that is tiered, or whose partition still has remote segments.
   struct Replica {
     enum class Catalog : uint8_t { outdated, loading, current };
@@ -83,7 +89,7 @@ class RemoteLogManager final : public store::RemoteTier {
     std::map<int64_t, MonotonicTime> first_appends;
     std::optional<MonotonicTime> visited_at;
     std::optional<PrefixRequests> prefix_requests;   // for a leader
-    int passes_without_copy = 0;                     // for a follower: in a row, while a segment was due
+    MissingCopy missing_copy;                        // for a follower
     bool reports_stall = false;                      // at the next visit
     int64_t expired_end = -1;                        // at the last report
     std::optional<MonotonicTime> stall_warning_due;  // It is set while a stall lasts.

@@ -186,11 +186,11 @@ Result<void> RemoteLogManager::visit_follower(Partition& partition, Replica& rep
   const int64_t pending = services_.first_pending_upload(partition);
   // The leader replaces a bad copy only if it still has those records, and if its own deletion is due.
   const bool needs_copy = pending < expired_end && services_.lacks_copy(partition);
-  if (needs_copy && replica.passes_without_copy >= passes_for_the_leader)
+  if (needs_copy && replica.missing_copy.offset < local.start_offset()) replica.missing_copy = {.offset = pending};
+  if (needs_copy && replica.missing_copy.passes >= passes_for_the_leader)
     TRY_VOID(uploads_.start(partition, INT64_MAX));
   if (!replica.is_in_pass) return {};
-  if (needs_copy) ++replica.passes_without_copy;
-  else if (!local_retention_.is_running(id)) replica.passes_without_copy = 0;
+  if (needs_copy) ++replica.missing_copy.passes;
   // The failure may have been a bad download, so a follower that has no other copy verifies it again.
   if (!uploads_.is_busy(id) && pending < local.end_of(local.begin())) services_.distrusted.erase(id);
   // The leader rolls by that bound. One long segment here would span thousands of its uploads.
