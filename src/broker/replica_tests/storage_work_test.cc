@@ -172,6 +172,7 @@ TEST(StorageWork, a_truncation_that_reads_much_runs_while_its_partition_is_offli
   auto& partition = *test.broker->partitions().find("t", 0).partition;
   TestBroker::must(test.broker->partitions().truncate(partition, 34));
   EXPECT_TRUE(partition.offline());
+  EXPECT_EQ(partition.check_leader(-1), ErrorCode::NOT_LEADER_OR_FOLLOWER);  // No disk has failed.
   test.loop.run();
   ASSERT_FALSE(partition.offline());
   EXPECT_EQ(partition.log()->log_end_offset(), 34);

@@ -17,7 +17,11 @@ Partition::Partition(TopicIdPartition id, std::string topic_name, NodeId self, D
     : topic_metrics_(std::move(topic_metrics)), id_(id), topic_(std::move(topic_name)), state_(self, lag_max), internal_(is_internal_topic(topic_)) {}
 
 ErrorCode Partition::check_leader(int32_t claimed_epoch) const {
-  if (offline()) return !is_in_table_ ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::KAFKA_STORAGE_ERROR;
+  if (offline()) {
+    // A former leader truncates its log after an ordinary election, and its clients must only find the new leader.
+    const bool has_failed = is_in_table_ && replica_.reopening_cause() != Replica::Cause::planned;
+    return has_failed ? ErrorCode::KAFKA_STORAGE_ERROR : ErrorCode::NOT_LEADER_OR_FOLLOWER;
+  }
   if (const auto error = check_leader_epoch(claimed_epoch); error != ErrorCode::NONE) return error;
   return leads() && !awaits_archive(*this) ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
 }

@@ -2,7 +2,8 @@
 // Castellan authors
 
 // One partition that this broker keeps: its log, what the metadata says of it, how far its replicas are, and who waits
-// for it. Without a log it is offline: it returns KAFKA_STORAGE_ERROR and says why in the log of the node.
+// for it. Without a log it is offline: after a failure it returns KAFKA_STORAGE_ERROR and says why in the log of the
+// node.
 //
 // What it decides (high watermark, in-sync replicas) is replica/state/partition_state.h; code that changes the log
 // notifies it so, and hands the effects on: ReplicaManager::act. Its condition is replica/state/replica.h, which only
