@@ -34,7 +34,9 @@ int64_t recorded_end(io::FileSystem& files, const std::string& log_directory, co
 
 bool may_end_uncleanly(const Plan& plan) {
   using enum Disturbance;
-  return plan.ending == Ending::kill || plan.ending == Ending::power ||
+  // The cache of open files verifies unsynced bytes, so a flipped bit in them is a failed sync. A failed sync on each
+  // replica loses records by design.
+  return plan.open_files > 0 || plan.ending == Ending::kill || plan.ending == Ending::power ||
          std::ranges::any_of(
              std::array{kill, kill_in_write, power, failed_sync, disk_error, full_disk, descriptor_limit},
              [&](Disturbance disturbance) { return plan.has(disturbance); });
