@@ -24,8 +24,10 @@ SUPPORTED = $(sort $(NATIVE) arm64)
 ARCHITECTURES ?= $(SUPPORTED)
 UNSUPPORTED = $(filter-out $(SUPPORTED),$(ARCHITECTURES))
 CROSS = $(filter-out $(NATIVE),$(ARCHITECTURES))
-PRESETS = $(if $(filter $(NATIVE),$(ARCHITECTURES)),release) $(CROSS)
-PROGRAMS = $(PRESETS:%=--program build/%/castellan)
+# The profile-guided build runs the program, so only the native architecture has it.
+NATIVE_TARGET ?= castellan-profiled
+TARGETS = $(if $(filter $(NATIVE),$(ARCHITECTURES)),release/$(NATIVE_TARGET)) $(CROSS:%=%/castellan)
+PROGRAMS = $(TARGETS:%=--program build/%)
 
 .PHONY: run cluster build test interop test-all test-programs test-server test-peers soak sim install package-programs package image release site check asan tsan fuzz bench proof lint clean
 
@@ -86,11 +88,10 @@ install:
 
 package-programs:
 	$(if $(UNSUPPORTED),$(error This machine cannot build for $(UNSUPPORTED). Choose ARCHITECTURES from: $(SUPPORTED)))
-	@scripts/setup build $(CROSS)
-	@for preset in $(PRESETS); do scripts/build -p $$preset castellan || exit; done
+	@scripts/setup build package $(CROSS)
+	@for target in $(TARGETS); do scripts/build -p $${target%/*} $${target#*/} || exit; done
 
 package: package-programs
-	@scripts/setup package
 	@packaging/deb/build $(PROGRAMS)
 	@packaging/tarball/build $(PROGRAMS)
 	@packaging/symbols/build $(PROGRAMS)
@@ -100,7 +101,7 @@ image: package-programs
 	@packaging/image/build $(PROGRAMS)
 
 release: package-programs
-	@scripts/setup package image
+	@scripts/setup image
 	@packaging/release $(PROGRAMS)
 
 site:
