@@ -61,7 +61,10 @@ class SegmentSet {
 
   // A task that began before a truncation has read or synced bytes that may be gone.
   uint64_t truncations() const { return truncations_; }
-  void note_truncation() { ++truncations_; }
+  void note_truncation() {
+    ++truncations_;
+    is_ready_for_append_ = false;
+  }
 
   void insert(std::shared_ptr<Segment> segment);
   // Adds an empty segment.

@@ -103,6 +103,14 @@ void for_each_read(const std::function<void(LateBroker&, int)>& scenario) {
   }
 }
 
+TEST(LateReads, the_first_append_after_a_truncation_waits_until_the_log_end_is_read) {
+  LateBroker test;
+  ASSERT_TRUE(test.partition().log()->segments().is_ready_for_append());
+  ASSERT_TRUE(test.truncate(2));
+  EXPECT_FALSE(test.partition().log()->segments().is_ready_for_append());
+  test.expect_truncated();
+}
+
 TEST(LateReads, a_worker_completes_the_truncation_although_the_disk_stays_late) {
   for_each_read([](LateBroker& test, int timely) {
     test.delay_reads("/", timely);
