@@ -75,7 +75,7 @@ class Storm {
   };
   std::optional<Risk> risk_;
   std::map<TopicPartition, std::set<int64_t>> damaged_;  // base offsets of batches
-  std::map<TopicPartition, int> damaged_replica_;        // for each compacted partition
+  std::map<TopicPartition, int> damaged_replica_;        // the first one of each partition
   std::set<TopicPartition> reassigned_;
 };
 

@@ -34,9 +34,7 @@ int64_t recorded_end(io::FileSystem& files, const std::string& log_directory, co
 
 bool may_end_uncleanly(const Plan& plan) {
   using enum Disturbance;
-  // The cache of open files verifies unsynced bytes, so a flipped bit in them is a failed sync. A failed sync on each
-  // replica loses records by design.
-  return plan.open_files > 0 || plan.ending == Ending::kill || plan.ending == Ending::power ||
+  return plan.ending == Ending::kill || plan.ending == Ending::power ||
          std::ranges::any_of(
              std::array{kill, kill_in_write, power, failed_sync, disk_error, full_disk, descriptor_limit},
              [&](Disturbance disturbance) { return plan.has(disturbance); });
@@ -173,9 +171,19 @@ bool Storm::flip_bits(const TopicPartition& partition, bool while_running) {
 void Storm::flip_bit(BrokerMachine& victim, const TopicPartition& partition, int64_t committed_end) {
   io::MemoryFileSystem& files = victim.disk().memory();
   std::set<int64_t>& damaged = damaged_[partition];
+  // The cache of open files takes a flipped bit in unsynced bytes for a failed sync, so the first victim may lose all
+  // its unsynced records. The other replicas must keep those intact.
+  const int first_victim = damaged_replica_.try_emplace(partition, victim.id()).first->second;
+  const bool needs_sync = environment_.plan.open_files > 0 && first_victim != victim.id();
+  if (needs_sync && !may_end_uncleanly(environment_.plan)) {
+    int64_t kept_end = 0;
+    for (const std::string& directory : environment_.plan.directories())
+      kept_end = std::max(kept_end, recorded_end(cluster_.broker(first_victim).disk().memory(), directory, partition));
+    committed_end = std::min(committed_end, kept_end);
+  }
   for (const std::string& directory : environment_.plan.directories()) {
     auto batches = find_batches(files, environment_.flipped_headers, io::join(directory, partition.text()));
-    const int64_t end = may_end_uncleanly(environment_.plan)
+    const int64_t end = needs_sync || may_end_uncleanly(environment_.plan)
                             ? std::min(committed_end, recorded_end(files, directory, partition))
                             : committed_end;
     std::erase_if(batches, [&](const BatchPosition& batch) {

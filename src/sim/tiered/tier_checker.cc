@@ -52,6 +52,14 @@ void TierChecker::note_inherited_holes(const TopicPartition& name) {
       if (!uploaded || uploaded->copies == 0) inherited_holes_.insert(offset);
     }
   }
+  // The excuse ends when the last replica deletes the offset.
+  const auto replicas = cluster_.metadata(name).state().replicas;
+  std::erase_if(inherited_holes_, [&](int64_t offset) {
+    return std::ranges::none_of(replicas, [&](NodeId id) {
+      const log::Log* log = cluster_.log_of(id.value, name);
+      return !log || (log->segments().start_offset() <= offset && offset < log->log_end_offset());
+    });
+  });
 }
 
 // It holds for each replica by itself, because any of them may be the last one.
