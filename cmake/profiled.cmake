@@ -6,6 +6,9 @@
 # objects in place of the libraries' own.
 
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR CMAKE_CROSSCOMPILING)
+  add_custom_target(castellan-profiled
+    COMMAND ${CMAKE_COMMAND} -E echo "castellan-profiled needs a native release build with GCC. Pass NATIVE_TARGET=castellan to make."
+    COMMAND ${CMAKE_COMMAND} -E false VERBATIM)
   return()
 endif()
 
