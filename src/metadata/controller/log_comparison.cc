@@ -22,6 +22,7 @@ class LogComparison {
     for (const Candidate& candidate : input.candidates) {
       if (candidate.id == input.last_leader) last_leader_ = &candidate;
       if (candidate.state == reported) highest_epoch_ = std::max(highest_epoch_, candidate.log.end.last_epoch);
+      if (is_emptied_in_previous_epoch(candidate)) highest_epoch_ = std::max(highest_epoch_, input.leader_epoch - 1);
     }
   }
 
@@ -85,6 +86,13 @@ class LogComparison {
     return !candidate.log.history.earlier_epochs.empty() && may_be_emptied_before(candidate, highest_epoch_);
   }
 
+  // The last leader began its epoch at or before this log's end, so no older record behind that end is committed.
+  bool is_emptied_in_previous_epoch(const Candidate& candidate) const {
+    const auto& epochs = candidate.log.history.earlier_epochs;
+    return candidate.log.end.last_epoch < 0 && !candidate.log.history.is_incomplete && !epochs.empty() &&
+           epochs.back().epoch == input_.leader_epoch - 1 && epochs.back().offset <= candidate.log.end.offset;
+  }
+
   // A copy of an emptied log has no epoch, and release 1.0.0 reports none.
   bool may_be_emptied_before(const Candidate& candidate, int32_t epoch) const {
     const auto& epochs = candidate.log.history.earlier_epochs;
@@ -97,7 +105,8 @@ class LogComparison {
   }
 
   Coverage coverage(const Candidate& candidate, const LogPrefix& prefix) const {
-    const int32_t epoch = candidate.log.end.last_epoch;
+    const bool has_deleted_epoch = prefix.last_epoch >= 0 && is_emptied_in_previous_epoch(candidate);
+    const int32_t epoch = has_deleted_epoch ? input_.leader_epoch - 1 : candidate.log.end.last_epoch;
     // Only the last leader wrote in the previous epoch, and it had all committed records of the earlier ones.
     if (epoch == input_.leader_epoch - 1 && epoch > prefix.last_epoch) return Coverage::covers;
     return may_be_emptied_before(candidate, prefix.last_epoch) ? Coverage::unknown : candidate.log.coverage_of(prefix);

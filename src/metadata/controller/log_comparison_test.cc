@@ -77,6 +77,11 @@ const Case cases[] = {
   {"which loses beside a new disk too",  safe, {emptied(3, 100), log(4, 90), replaced},     3, 0, elect(2)},
   {"deleted offsets are not used again", safe, {emptied(4, 100), log(4, 90)},               2, 0, elect(1)},
   {"nor are those of the last leader",   safe, {emptied(3, 100), log(4, 90)},               1, 0, elect(1)},
+  {"an emptied last epoch beats a tail", safe, {emptied(9, 85), log(4, 88)},                1, 0, elect(1)},
+  {"also that of a follower",            safe, {emptied(9, 85), log(4, 88), replaced},      3, 0, elect(1)},
+  {"but not more of the same epoch",     safe, {emptied(9, 85), log(9, 88)},                1, 0, elect(2)},
+  {"and not after a known loss",         safe, {incomplete(emptied(9, 85)), log(4, 88)},    1, 0, elect(2)},
+  {"an earlier epoch may be abandoned",  safe, {emptied(8, 85), log(4, 88)},                1, 0, elect(2)},
   {"an only replica does not wait",      safe, {log(4, 90)},                                1, 0, elect(1)},
 
   {"the last leader is awaited",         safe, {log(4, 90), log(4, 90), absent},            3, forever, wait(3)},
