@@ -12,6 +12,7 @@ import urllib.parse
 from lib import acls
 from lib.node import Node, wait_until
 from lib.page_stage import commit, records_batch
+from lib.paths import sanitized
 from lib.watching import watched
 
 SHOWN = {"castellan.http.page.records.enable": "true"}
@@ -86,7 +87,8 @@ class Records(unittest.TestCase):
 
     def test_viewers_who_wait_for_a_slow_search_leave_connections_for_health_checks(self):
         self.node.create_topic("slow", 3, **{"retention.ms": "-1"})
-        batch = records_batch([(None, bytes(15 << 20), {})] * 2, 1, gzip=True)
+        size = (2 if sanitized() else 15) << 20  # The search must end within the listener's timeout of 10 s.
+        batch = records_batch([(None, bytes(size), {})] * 2, 1, gzip=True)
         for partition in range(3):
             self.node.produce("slow", partition, batch)
         viewers = [http.client.HTTPConnection("127.0.0.1", self.node.http_port, timeout=30) for _ in range(100)]
