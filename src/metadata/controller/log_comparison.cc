@@ -21,6 +21,8 @@ class LogComparison {
   explicit LogComparison(const Comparison& input) : input_(input) {
     for (const Candidate& candidate : input.candidates) {
       if (candidate.id == input.last_leader) last_leader_ = &candidate;
+      // A log that cannot win must not reorder those that can.
+      if (input.mode != RecoveryMode::safe && !candidate.is_electable) continue;
       if (candidate.state == reported) highest_epoch_ = std::max(highest_epoch_, candidate.log.end.last_epoch);
       if (is_emptied_in_previous_epoch(candidate)) highest_epoch_ = std::max(highest_epoch_, input.leader_epoch - 1);
     }
@@ -87,10 +89,14 @@ class LogComparison {
   }
 
   // The last leader began its epoch at or before this log's end, so no older record behind that end is committed.
+  // A higher watermark shows that its election had given up records, which this one can still keep.
   bool is_emptied_in_previous_epoch(const Candidate& candidate) const {
     const auto& epochs = candidate.log.history.earlier_epochs;
     return candidate.log.end.last_epoch < 0 && !candidate.log.history.is_incomplete && !epochs.empty() &&
-           epochs.back().epoch == input_.leader_epoch - 1 && epochs.back().offset <= candidate.log.end.offset;
+           epochs.back().epoch == input_.leader_epoch - 1 && epochs.back().offset <= candidate.log.end.offset &&
+           std::ranges::none_of(
+               input_.candidates,
+               [&](const Candidate& other) { return other.log.history.high_watermark > candidate.log.end.offset; });
   }
 
   // A copy of an emptied log has no epoch, and release 1.0.0 reports none.

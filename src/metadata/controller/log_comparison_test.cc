@@ -81,6 +81,7 @@ const Case cases[] = {
   {"also that of a follower",            safe, {emptied(9, 85), log(4, 88), replaced},      3, 0, elect(1)},
   {"but not more of the same epoch",     safe, {emptied(9, 85), log(9, 88)},                1, 0, elect(2)},
   {"and not after a known loss",         safe, {incomplete(emptied(9, 85)), log(4, 88)},    1, 0, elect(2)},
+  {"nor a committed tail",               safe, {emptied(9, 85), committed(88, log(4, 88))}, 1, 0, elect(2)},
   {"an earlier epoch may be abandoned",  safe, {emptied(8, 85), log(4, 88)},                1, 0, elect(2)},
   {"an only replica does not wait",      safe, {log(4, 90)},                                1, 0, elect(1)},
 
@@ -142,6 +143,8 @@ const Case cases[] = {
 
   {"an operator waits for nobody",       forced, {log(4, 80), log(4, 90), absent},          3, 0, elect(2)},
   {"and gets records if possible",       forced, {replaced, log(0, 1), pending},            3, 0, elect(2)},
+  {"a fenced log outdates no other",     forced, {fenced(emptied(9, 100)), emptied(4, 100), log(4, 90)}, 1, 0, elect(2)},
+  {"and promotes no stale copy",         forced, {fenced(log(9, 95)), log(-1, 50), log(4, 90)}, 1, 0, elect(3)},
   {"or a new disk",                      forced, {replaced, absent},                        2, 0, elect(1)},
 };
 // clang-format on
