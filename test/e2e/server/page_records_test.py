@@ -91,6 +91,7 @@ class Records(unittest.TestCase):
         batch = records_batch([(None, bytes(size), {})] * 2, 1, gzip=True)
         for partition in range(3):
             self.node.produce("slow", partition, batch)
+        wait_until(lambda: request(self.node, "/topic.json?topic=slow")[0] == 200, 30, "the page knows the topic")
         viewers = [http.client.HTTPConnection("127.0.0.1", self.node.http_port, timeout=30) for _ in range(100)]
         for count, viewer in enumerate(viewers):
             self.addCleanup(viewer.close)
