@@ -19,7 +19,7 @@ ErrorCode describe_partition(Broker& broker, const Rights& rights, const std::st
   if (!rights.allow(AclOperation::READ, Resource::topic(topic))) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
   const auto found = broker.partitions().find(topic, described.partition_index);
   if (!found.partition) return found.error;
-  if (found.partition->offline()) return ErrorCode::KAFKA_STORAGE_ERROR;
+  if (found.partition->offline()) return found.partition->check_online();
   for (const auto& [id, producer] : found.partition->log()->producers().all()) {
     auto& state = described.active_producers.emplace_back();
     state.producer_id = id;

@@ -137,7 +137,7 @@ wire::ListOffsetsResponse list_offsets(Broker& broker, const Rights& rights, int
       auto error = found.error;
       if (found.partition) {
         error = body.replica_id == debugging_replica
-                    ? (found.partition->offline() ? ErrorCode::KAFKA_STORAGE_ERROR : found.partition->check_leader_epoch(asked.current_leader_epoch))
+                    ? (found.partition->offline() ? found.partition->check_online() : found.partition->check_leader_epoch(asked.current_leader_epoch))
                     : found.partition->check_leader(asked.current_leader_epoch);
         if (error == ErrorCode::NONE) {
           error = answer(broker.partitions(), *found.partition, asked.timestamp, body.replica_id, body.isolation_level, version, partition_response);

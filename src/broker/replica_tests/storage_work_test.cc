@@ -173,6 +173,7 @@ TEST(StorageWork, a_truncation_that_reads_much_runs_while_its_partition_is_offli
   TestBroker::must(test.broker->partitions().truncate(partition, 34));
   EXPECT_TRUE(partition.offline());
   EXPECT_EQ(partition.check_leader(-1), ErrorCode::NOT_LEADER_OR_FOLLOWER);  // No disk has failed.
+  EXPECT_EQ(partition.check_online(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
   test.loop.run();
   ASSERT_FALSE(partition.offline());
   EXPECT_EQ(partition.log()->log_end_offset(), 34);

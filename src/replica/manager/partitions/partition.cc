@@ -16,12 +16,15 @@ namespace castellan::store {
 Partition::Partition(TopicIdPartition id, std::string topic_name, NodeId self, Duration lag_max, std::shared_ptr<TopicMetrics> topic_metrics)
     : topic_metrics_(std::move(topic_metrics)), id_(id), topic_(std::move(topic_name)), state_(self, lag_max), internal_(is_internal_topic(topic_)) {}
 
+ErrorCode Partition::check_online() const {
+  if (!offline()) return ErrorCode::NONE;
+  // A former leader truncates its log after an ordinary election, and its clients must only find the new leader.
+  const bool has_failed = is_in_table_ && replica_.reopening_cause() != Replica::Cause::planned;
+  return has_failed ? ErrorCode::KAFKA_STORAGE_ERROR : ErrorCode::NOT_LEADER_OR_FOLLOWER;
+}
+
 ErrorCode Partition::check_leader(int32_t claimed_epoch) const {
-  if (offline()) {
-    // A former leader truncates its log after an ordinary election, and its clients must only find the new leader.
-    const bool has_failed = is_in_table_ && replica_.reopening_cause() != Replica::Cause::planned;
-    return has_failed ? ErrorCode::KAFKA_STORAGE_ERROR : ErrorCode::NOT_LEADER_OR_FOLLOWER;
-  }
+  if (offline()) return check_online();
   if (const auto error = check_leader_epoch(claimed_epoch); error != ErrorCode::NONE) return error;
   return leads() && !awaits_archive(*this) ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
 }
@@ -36,7 +39,7 @@ std::optional<ErrorCode> Partition::check_replicated(int32_t leader_epoch, int64
 
 std::optional<ErrorCode> Partition::check_flushed(int32_t leader_epoch, int64_t end_offset) const {
   if (!leads() || leader_epoch < state_.leads_since()) return ErrorCode::NOT_LEADER_OR_FOLLOWER;
-  if (offline()) return ErrorCode::KAFKA_STORAGE_ERROR;
+  if (offline()) return check_online();
   if (!awaits_flush(end_offset)) return ErrorCode::NONE;
   return flush_.failed && awaits_sync(end_offset) ? std::optional(ErrorCode::KAFKA_STORAGE_ERROR) : std::nullopt;
 }

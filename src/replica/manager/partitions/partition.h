@@ -150,6 +150,8 @@ class Partition {
   // --- what others may ask
   // The leader's checks of an epoch that a client or follower sent; -1 is none.
   ErrorCode check_leader_epoch(int32_t claimed) const { return state_.check_epoch(claimed); }
+  // For requests that any replica serves.
+  ErrorCode check_online() const;
   // For requests that only the leader serves: with the epoch check.
   ErrorCode check_leader(int32_t claimed_epoch) const;
   // What became of records up to `end_offset` that were appended in that epoch; none while replicas are waited for.
