@@ -2,6 +2,7 @@
 # Castellan authors
 """The main part of keyed.py: latency against rate for each row, the highest sustained rates, and their targets."""
 
+import contextlib
 import json
 import os
 import subprocess
@@ -25,12 +26,17 @@ Series = dict[str, Any]  # "points", "highest_rate", and "error" if a load has f
 
 SECONDS = float(os.environ.get("BENCH_SECONDS", "10"))
 WARM_UP_SECONDS = SECONDS / 5  # before each rate
-FIRST_WARM_UP_SECONDS = 6 * SECONDS  # of a new cluster
-LEAST_JVM_WARM_UP_SECONDS = 20
+WARM_UP_ROUND_SECONDS = 2 * SECONDS  # of a new cluster
+MAX_WARM_UP_SECONDS = max(30 * SECONDS, 20)
+WARM_COMPILER_CORES = 0.1
 FIRST_WARM_UP_RATE = 2000
 LOW_RATE = 500  # The tables compare the servers at this rate.
 MAX_TOPIC_RECORDS = 5_000_000  # Their three replicas take 16 GB.
-PROPERTIES = {"offsets.topic.num.partitions": "50", "log.segment.delete.delay.ms": "0"}
+PROPERTIES = {
+    "offsets.topic.num.partitions": "50",
+    "offsets.commit.timeout.ms": "60000",  # An overload must show as latency, not as an error.
+    "log.segment.delete.delay.ms": "0",
+}
 DISK_LAYOUTS = ("replicas", "journal")
 TIMES_THE_OTHER = {"kafka": 5, "baseline": 0.9}[OTHER]
 SHARE_OF_DISK = 0.9
@@ -43,6 +49,17 @@ def print_point(name: str, point: Point) -> None:
         line += f"{point[key]:10.2f}" if key in point else " " * 10
     notes = [key.replace("_", " ").replace("cpu", "CPU") for key in ("overloaded", "short_of_cpu") if point[key]]
     print(f"{line}  {', '.join(notes)}".rstrip(), flush=True)
+
+
+def compiler_seconds(cluster: Cluster) -> float:
+    """The CPU time of the JVMs' JIT compilers."""
+    ticks = 0
+    for node in cluster.nodes:
+        for path in Path(f"/proc/{node.process.pid}/task").glob("*/stat"):
+            with contextlib.suppress(OSError):
+                name, _, fields = path.read_text().rpartition(")")
+                ticks += sum(map(int, fields.split()[11:13])) if "Compiler" in name else 0
+    return ticks / os.sysconf("SC_CLK_TCK")
 
 
 class Servers:
@@ -83,11 +100,23 @@ class Servers:
         return point
 
     def warm_up(self) -> None:
-        """A cold JVM is overloaded at first, which ends a load early."""
-        least = LEAST_JVM_WARM_UP_SECONDS if self.cluster.nodes[0].kind == "kafka" else 0
-        end = time.monotonic() + max(FIRST_WARM_UP_SECONDS, least)
-        while (left := end - time.monotonic()) >= 0.1:
-            self.load(FIRST_WARM_UP_RATE, min(left, 60), 0)
+        """A cold JVM is overloaded, and its compilers get little CPU. So each round ends with a pause for them."""
+        begun = time.monotonic()
+        while time.monotonic() - begun < MAX_WARM_UP_SECONDS:
+            before = compiler_seconds(self.cluster)
+            self.load(FIRST_WARM_UP_RATE, WARM_UP_ROUND_SECONDS, 0)
+            self.wait_for_compilers()
+            cores = (compiler_seconds(self.cluster) - before) / WARM_UP_ROUND_SECONDS
+            if cores < WARM_COMPILER_CORES:
+                break
+        if cores:
+            print(f"  warmed up for {time.monotonic() - begun:.0f} s; the compilers last took {cores:.2f} cores")
+
+    def wait_for_compilers(self) -> None:
+        end, before = time.monotonic() + WARM_UP_ROUND_SECONDS, 0.0
+        while (now := compiler_seconds(self.cluster)) - before > WARM_COMPILER_CORES and time.monotonic() < end:
+            before = now
+            time.sleep(1)
 
     def measure(self, rate: int) -> Point:
         point = self.load(rate, SECONDS, WARM_UP_SECONDS)
