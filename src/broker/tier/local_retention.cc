@@ -78,9 +78,13 @@ std::vector<SegmentPtr> LocalRetention::copies_below(const Partition& partition,
 void LocalRetention::start(Partition& partition, int64_t expired_end) {
   constexpr size_t max_verified_at_once = 16;
   constexpr std::chrono::hours max_verification_age{1};
-  if (expired_end < 0 || running_.contains(partition.id()) || !may_delete(partition)) return;
   log::Log& log = *partition.log();
   const log::SegmentSet& local = log.segments();
+  const int64_t first_end = local.end_of(local.holding(local.start_offset()));
+  const bool is_due =
+      local.count() > 1 && first_end <= expired_end && first_end <= services_.first_pending_upload(partition);
+  services_.on_deletion_due(log.folder().directory(), is_due);
+  if (expired_end < 0 || running_.contains(partition.id()) || !may_delete(partition)) return;
   // On a full disk a flush may fail until something is deleted.
   auto& directories = services_.partitions.directories();
   const bool is_full =
@@ -89,7 +93,6 @@ void LocalRetention::start(Partition& partition, int64_t expired_end) {
   auto copies = copies_below(partition, local.holding(expired_end)->first);
   if (copies.empty()) return;
   // One local segment may need more copies than the limit.
-  const int64_t first_end = local.end_of(local.holding(local.start_offset()));
   while (copies.size() > max_verified_at_once && copies.end()[-2]->end_offset >= first_end) copies.pop_back();
   const int64_t local_start = local.holding(std::min(expired_end, copies.back()->end_offset))->first;
   if (local_start <= local.start_offset()) return;

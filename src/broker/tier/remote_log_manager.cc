@@ -46,7 +46,8 @@ RemoteLogManager::RemoteLogManager(Surroundings surroundings, std::shared_ptr<Se
                 .reader = reader_,
                 .verifier = verifier_,
                 .metrics = metrics_,
-                .visit_after = std::bind_front(&RemoteLogManager::visit_after, this)},
+                .visit_after = std::bind_front(&RemoteLogManager::visit_after, this),
+                .on_deletion_due = settings_->on_deletion_due},
       uploads_(services_, deletions_, std::bind_front(&RemoteLogManager::uploader, this)) {
   metadata_.on_changed = [this](const TopicIdPartition& id) {
     deleted_topics_.on_changed(id);

@@ -10,6 +10,7 @@
 #include "broker/tier/log_scope.h"
 #include "broker/tier/metadata_topic.h"
 #include "broker/tier/metrics.h"
+#include "broker/tier/settings.h"
 #include "broker/tier/verifier.h"
 #include "remote/objects/reader.h"
 #include "remote/objects/writer.h"
@@ -45,6 +46,7 @@ struct Services {
   Metrics& metrics;
   // RemoteLogManager looks at that partition again after the delay, or earlier.
   std::function<void(const TopicIdPartition&, Duration)> visit_after;
+  Settings::OnDeletionDue on_deletion_due;
   // These segments have failed a verification, or their deletion has begun. Nothing may rely on them.
   std::map<TopicIdPartition, std::set<Uuid>> distrusted;
   // While it returns false, this broker changes nothing in the bucket and deletes no uploaded local segment.

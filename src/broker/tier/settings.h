@@ -16,6 +16,9 @@ struct Settings {
   std::shared_ptr<io::ObjectStore> store;  // The broker stops it.
   objects::Settings objects;
   MetadataTopicSettings metadata;
+  // The node lets a replica's folder use reserved space while local retention is about to delete a segment in it.
+  using OnDeletionDue = std::function<void(const std::string& folder, bool is_due)>;
+  OnDeletionDue on_deletion_due = [](const std::string& /*folder*/, bool /*is_due*/) {};
 };
 
 }  // namespace castellan::tier

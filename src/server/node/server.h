@@ -23,6 +23,7 @@
 #include "broker/quotas.h"
 #include "server/node/observability/event_loop_metrics.h"
 #include "server/node/observability/raft_channel_metrics.h"
+#include "server/node/retention_reserves.h"
 #include "system/io/clock.h"
 #include "system/io/file.h"
 #include "system/io/open_file_cache.h"
@@ -105,6 +106,7 @@ class Server : public io::Loop {
   std::unique_ptr<io::FileSystem> files_;
   std::unique_ptr<io::ReservedFiles> metadata_files_;  // has room left when the disk is full
   std::unique_ptr<io::FileSystem> partition_files_;  // leaves descriptors to the metadata log
+  RetentionReserves retention_reserves_;             // on top of that
   io::OpenFileCache open_files_;                     // on top of that
   std::optional<io::LogFiles> log_files_;            // on top of that
   std::unique_ptr<io::Clock> clock_;

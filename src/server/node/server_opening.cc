@@ -47,7 +47,8 @@ Server::Server(const config::ServerConfig& config, config::ConfigMap unresolved)
       files_(io::make_posix_file_system(INT_MAX, &metrics_.histogram(metric::castellan_fsync_seconds, fsync_bounds, {{"log", "metadata"}}))),
       partition_files_(io::make_posix_file_system(descriptor_shares().partitions,
                                                   &metrics_.histogram(metric::castellan_fsync_seconds, fsync_bounds, {{"log", "partitions"}}))),
-      open_files_(*partition_files_, open_file_options()),
+      retention_reserves_(*partition_files_, *config_),
+      open_files_(retention_reserves_, open_file_options()),
       clock_(io::make_system_clock()),
       entropy_(io::make_system_entropy()) {}
 
@@ -215,6 +216,7 @@ Result<void> Server::open_broker() {
   broker::Options options;
   options.server = config_;
   options.remote_storage = remote_storage_;
+  if (remote_storage_) remote_storage_->on_deletion_due = std::bind_front(&RetentionReserves::set_deletion_due, &retention_reserves_);
   options.cluster_id = directories_.cluster_id;
   options.incarnation = IncarnationId{prng.uuid()};
   options.seed = entropy_->next();

@@ -11,7 +11,8 @@ template <typename Operation>
 auto ReservedFiles::with_reserve(const std::string& path, const Operation& operation) -> decltype(operation()) {
   auto result = operation();
   // Another writer may be quicker to take what was given.
-  while (!result && is_no_space(result.error()) && give(options_.can_wait && options_.can_wait(path)))
+  while (!result && is_no_space(result.error()) && (!options_.may_use || options_.may_use(path)) &&
+         give(options_.can_wait && options_.can_wait(path)))
     result = operation();
   return result;
 }
@@ -78,7 +79,7 @@ void ReservedFiles::keep() {
 
 Result<bool> ReservedFiles::fill() {
   TRY(const DiskSpace space, below().disk_space(parent(options_.path)));
-  whole_bytes_ = std::min(options_.bytes, space.total_bytes / 25);
+  whole_bytes_ = std::min(options_.bytes, space.total_bytes / (100 / options_.max_percent));
   if (space.usable_bytes == 0) return whole_bytes_ == 0;
   TRY(const auto file, below().open(options_.path, OpenMode::create));
   TRY(const uint64_t size, file->size());

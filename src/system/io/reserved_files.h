@@ -24,14 +24,19 @@ class ReservedFiles final : public ForwardingFiles {
  public:
   struct Options {
     std::string path;          // the path of the reserve itself; its directory exists
-    uint64_t bytes = 1 << 20;  // some ten thousand metadata records; 4 % of the volume at most
+    uint64_t bytes = 1 << 20;  // some ten thousand metadata records
+    uint64_t max_percent = 4;  // of the volume
     // These files leave the last quarter of the reserve to the others.
     std::function<bool(const std::string& path)> can_wait;
+    // If it is set, only these files get space.
+    std::function<bool(const std::string& path)> may_use;
   };
   ReservedFiles(FileSystem& below, Options options) : ForwardingFiles(below), options_(std::move(options)) {}
 
   // Fills the reserve as far as there is space. While it is not whole, each write and each removal tries again.
   void keep();
+  // The next write fills the reserve, so a directory that nothing writes to stays unchanged.
+  void keep_at_next_write() { short_ = true; }
 
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override;
   Result<void> make_directories(const std::string& path) override;

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from lib import acls, messages, tiered, wire
 from lib.cluster import Cluster
-from lib.failing_disks import mount_small_disk
+from lib.failing_disks import fill, mount_small_disk
 from lib.node import Node, wait_until
 from lib.paths import need_program
 from lib.sharing import REJECT, Queue
@@ -137,6 +137,24 @@ class Tiered(TieredCase):
 
         away.rename(store)
         wait_until(lambda: len(local_segments(node, "t")) <= 2, 60, node.log_tail)
+
+    def test_local_retention_frees_a_disk_that_another_program_has_filled(self):
+        node = self.enterContext(Node("castellan", folder_settings(self.root), start=False))
+        node.properties["metadata.log.dir"] = node.folder / "metadata"
+        mount_small_disk(self, node.data, 12)
+        node.format()
+        node.start().create_topic("t", **tiered.TOPIC | {"local_retention_bytes": 1 << 20})
+        self.write_segments(node, "t", 4)
+        wait_until(lambda: "offsets 6 to 8 are uploaded" in node.log_text(), 30, node.log_tail)
+        for snapshot in node.data.glob("t-0/*.snapshot"):
+            snapshot.rename(node.data / snapshot.stem)  # The deletion must now write one.
+        fill(node.data)
+        node.restart()
+        setting = {"Name": "local.retention.bytes", "ConfigOperation": 0, "Value": "1"}
+        with node.connect() as connection:
+            topic = {"ResourceType": 2, "ResourceName": "t", "Configs": [setting]}
+            messages.ask(connection, "IncrementalAlterConfigs", 1, Resources=[topic])
+        self.wait_offloaded(node, "t")
 
     def test_local_segments_are_uploaded_again_after_their_key_was_replaced(self):
         private, public = self.root / "private.pem", self.root / "public.pem"
