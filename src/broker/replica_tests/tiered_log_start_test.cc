@@ -71,5 +71,22 @@ TEST_F(TieredLogStart, a_follower_start_beyond_the_uploaded_records_deletes_no_o
   EXPECT_EQ(list_offset(1, -2), 0);
 }
 
+// The leader cannot tell that start from one that the end of tiering has caused, and it has the last copy.
+TEST_F(TieredLogStart, the_own_retention_of_a_replica_that_has_missed_the_disabling_deletes_no_other_copy) {
+  begin({1, 2}, {{"local.retention.bytes", "-1"}});
+  write_segments({"a", "b", "c"});
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -6) == 3; }));
+  leave_out(2);
+  cluster_->set_config("t", "remote.log.delete.on.disable", "true");
+  cluster_->set_config("t", "remote.storage.enable", "false");
+  cluster_->run_for(30s);
+  ASSERT_TRUE(log(2).advance_log_start(2));
+  cluster_->at(2).partitions().store_log_start(cluster_->partition(2, "t"), [](const Result<void>& /*stored*/) {});
+  rejoin(2);
+  append("d");
+  ASSERT_TRUE(eventually([&] { return cluster_->partition(1, "t").state().follower(NodeId{2})->log_start == 2; }));
+  EXPECT_EQ(list_offset(1, -2), 0);
+}
+
 }  // namespace tiered_log_start_test
 }  // namespace castellan::broker
