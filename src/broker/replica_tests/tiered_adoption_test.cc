@@ -240,10 +240,35 @@ TEST_F(TieredAdoption, nor_is_it_without_the_catalog) {
   expect_log({"b", "c"});
 }
 
-TEST_F(TieredAdoption, the_log_ends_before_a_lost_last_segment) {
+TEST_F(TieredAdoption, an_empty_leader_waits_for_the_rest_of_a_half_copied_bucket) {
+  auto last = cluster_->bucket.objects.extract(keys(".log").back());
+  replace_disks();
+  cluster_->elect("t", 1, {1});
+  expect_refusals();
+  cluster_->bucket.objects.insert(std::move(last));
+  expect_log({"a", "b", "c"});
+}
+
+TEST_F(TieredAdoption, without_the_catalog_the_manifests_show_that_objects_are_missing) {
+  const auto all = cluster_->bucket.objects;
+  const auto logs = keys(".log");
+  for (const std::string& key : logs) cluster_->bucket.objects.erase(key);
+  replace_disks();
+  lose_catalog();
+  cluster_->elect("t", 1, {1});
+  for (const std::string& key : logs) {
+    expect_refusals();
+    cluster_->bucket.objects[key] = all.at(key);
+  }
+  expect_log({"a", "b", "c"});
+}
+
+TEST_F(TieredAdoption, the_log_ends_before_a_lost_last_segment_once_unclean_elections_are_enabled) {
   cluster_->bucket.objects.erase(keys(".log").back());
   replace_disks();
   cluster_->elect("t", 1, {1});
+  expect_refusals();
+  cluster_->set_config("t", "unclean.leader.election.enable", "true");
   expect_log({"a", "b"});
 }
 

@@ -40,7 +40,7 @@ bool subtract_range(OffsetRanges& ranges, int64_t start, int64_t end) {
 
 }  // namespace
 
-void Adoption::search(const Partition& partition, Accepted accepted, const io::Done<Segments>& done) {
+void Adoption::search(const Partition& partition, Accepted accepted, const io::Done<Found>& done) {
   waiting_.emplace_back(
       client_.prefix() + objects::partition_folder(partition.topic(), partition.id()) + "/",
       [=, this](Result<objects::FoundLineages> found) { done(own_segments(std::move(found), accepted)); });
@@ -62,19 +62,25 @@ void Adoption::start_searches() {
   }
 }
 
-Result<Adoption::Segments> Adoption::own_segments(Result<objects::FoundLineages> found, Accepted accepted) const {
+Result<Adoption::Found> Adoption::own_segments(Result<objects::FoundLineages> found, Accepted accepted) const {
   if (!found) return unexpected(found.error());
   std::vector<objects::Lineage>& lineages = found->lineages;
   const size_t count = lineages.size();
-  if (count == 0) return Segments();
-  if (count > 1 || accepted == Accepted::own_lineage)
-    std::erase_if(lineages, [this](const auto& one) { return one.id != ownership_.lineage(); });
-  if (lineages.size() == 1) return std::move(lineages.front().segments);
-  if (accepted == Accepted::own_lineage) return Segments();
-  return fail(ErrorCode::INVALID_REQUEST,
-              "the bucket has {} histories of it. `castellan restore replica` lists them. Move the objects of the "
-              "unwanted ones out of the partition's folder",
-              count);
+  const bool takes_any = count <= 1 && accepted == Accepted::only_history_too;
+  const auto is_accepted = [&](const Uuid& lineage) { return takes_any || lineage == ownership_.lineage(); };
+  std::erase_if(lineages, [&](const auto& one) { return !is_accepted(one.id); });
+  if (count > 1 && lineages.size() != 1 && accepted == Accepted::only_history_too) {
+    return fail(ErrorCode::INVALID_REQUEST,
+                "the bucket has {} histories of it. `castellan restore replica` lists them. Move the objects of the "
+                "unwanted ones out of the partition's folder",
+                count);
+  }
+  Found own;
+  if (lineages.size() == 1) own.complete = std::move(lineages.front().segments);
+  for (objects::UploadedSegment& upload : found->incomplete) {
+    if (is_accepted(upload.lineage)) own.incomplete.push_back(std::move(upload.segment));
+  }
+  return own;
 }
 
 void Adoption::find_complete_uploads(const TopicIdPartition& id, const io::Done<Segments>& done) {
@@ -114,9 +120,12 @@ void Adoption::fill_gaps(const Partition& leader) {
   filling_.insert(leader.id());
   const LogScope scope = services_.scope_of(leader);
   const auto give_up = [this, id = leader.id()] { filling_.erase(id); };
+  const auto on_searched = [this](const Partition& same, const Result<Found>& found) {
+    on_found(same, found ? Result<Segments>(found->complete) : unexpected(found.error()));
+  };
   const auto on_uploads = [=, this](const Partition& same, const Result<Segments>& uploads) {
     if (!uploads || !gap_fillers(same, *uploads).empty()) return on_found(same, uploads);
-    search(same, Accepted::only_history_too, scope.bind(std::bind_front(&Adoption::on_found, this), give_up));
+    search(same, Accepted::only_history_too, scope.bind(on_searched, give_up));
   };
   find_complete_uploads(leader.id(), scope.bind(on_uploads, give_up));
 }

@@ -34,8 +34,12 @@ class Adoption {
     own_lineage,       // The last segment must name this cluster's lineage. Otherwise the result is empty.
     only_history_too,  // INVALID_REQUEST: the bucket has several histories, and none is known to be this cluster's.
   };
-  // The complete segments of one history of the partition, in the order of their uploads. A few searches run at a time.
-  void search(const Partition& partition, Accepted accepted, const io::Done<Segments>& done);
+  struct Found {
+    Segments complete;    // in the order of their uploads
+    Segments incomplete;  // They have a manifest, and lack another object.
+  };
+  // The segments of one history of the partition. A few searches run at a time.
+  void search(const Partition& partition, Accepted accepted, const io::Done<Found>& done);
   // The catalog's unfinished uploads whose objects are complete. `done` runs at once if there is none to verify.
   void find_complete_uploads(const TopicIdPartition& id, const io::Done<Segments>& done);
   // Those of the segments whose objects are complete, likewise.
@@ -52,7 +56,7 @@ class Adoption {
   };
 
   void start_searches();
-  Result<Segments> own_segments(Result<objects::FoundLineages> found, Accepted accepted) const;
+  Result<Found> own_segments(Result<objects::FoundLineages> found, Accepted accepted) const;
   void verify_uploads(const std::shared_ptr<Segments>& uploads, size_t index, const io::Done<Segments>& done);
   Segments gap_fillers(const Partition& leader, const Segments& candidates) const;
   void on_found(const Partition& leader, const Result<Segments>& found);

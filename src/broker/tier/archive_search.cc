@@ -36,6 +36,24 @@ std::optional<Adoption::Segments> copies_of_local_records(const log::Log& log, i
   return end >= log.log_end_offset() ? std::optional(std::move(copies)) : std::nullopt;
 }
 
+// Logs and segments are ordered by their last leader epoch, and then by their end offset.
+using Recency = std::pair<int32_t, int64_t>;
+
+Recency latest_of(const Adoption::Segments& segments) {
+  Recency latest{-1, 0};
+  for (const catalog::RemoteSegment& segment : segments) {
+    if (!segment.epochs.empty()) latest = std::max(latest, {segment.epochs.back().epoch, segment.end_offset});
+  }
+  return latest;
+}
+
+// The leader would give out the offsets of the latest upload again, and nobody has decided so.
+bool would_abandon_upload(const Partition& leader, const objects::FoundPartition& usable, Recency latest_upload) {
+  const log::Log& log = *leader.log();
+  const Recency own{log.leader_epochs().epoch_for_offset(log.log_end_offset() - 1).value_or(-1), log.log_end_offset()};
+  return latest_upload > std::max(own, latest_of(usable.segments)) && !leader.config().unclean_leader_election_enable;
+}
+
 }  // namespace
 
 // A crash can leave an emptied log with its earlier start, which looks like a remote prefix but has no leader epoch.
@@ -68,10 +86,13 @@ void ArchiveSearch::find_segments(Partition& leader, const io::Done<Segments>& d
 
 void ArchiveSearch::list_unknown_segments(const Partition& leader, bool has_other_history,
                                           const io::Done<Segments>& done) {
-  const auto on_searched = [=, this, id = leader.id()](Result<Segments> found) {
-    if (found)
-      std::erase_if(*found, [&](const auto& one) { return services_.segments_of(id).find(one.id) != nullptr; });
-    done(std::move(found));
+  const auto on_searched = [=, this, id = leader.id()](Result<Adoption::Found> found) {
+    if (!found) return done(unexpected(found.error()));
+    // A manifest is written last, so the other objects have existed, and may return.
+    Segments all = std::move(found->complete);
+    std::ranges::move(found->incomplete, std::back_inserter(all));
+    std::erase_if(all, [&](const auto& one) { return services_.segments_of(id).find(one.id) != nullptr; });
+    done(std::move(all));
   };
   const auto on_listed = [=, this](const Partition& same, const Result<objects::StoreClient::Listing>& listing) {
     if (listing && !last_unknown_upload(*listing, services_.segments_of(same.id()))) return done(Segments());
@@ -97,15 +118,24 @@ void ArchiveSearch::find_later_key(const Partition& leader, const io::Done<bool>
 }
 
 void ArchiveSearch::find_prefix(const LogScope& scope, Segments segments, const OnPrefix& done) {
+  const Recency latest_upload = latest_of(segments);
   const auto on_found = [=, this](const Partition& same, Result<objects::FoundPartition> found) {
     if (!found) return done(unexpected(found.error()));
     if (found->left_out.empty()) return verify_copies(same, std::move(*found), done);
+    const bool abandons_upload = would_abandon_upload(same, *found, latest_upload);
+    if (abandons_upload || found->segments.empty()) services_.metrics.add(same.topic(), Count::bad_segments);
     // The objects may still be on their way from a backup of the bucket.
     if (found->segments.empty()) {
       return done(fail(ErrorCode::KAFKA_STORAGE_ERROR,
                        "none of them is usable ({}). Restore the objects, or give them up by disabling the topic's "
                        "tiered storage",
                        found->left_out.front()));
+    }
+    if (abandons_upload) {
+      return done(fail(ErrorCode::KAFKA_STORAGE_ERROR,
+                       "the last of them is not usable ({}). Restore its objects, or give up the records behind offset "
+                       "{} by setting unclean.leader.election.enable=true for the topic",
+                       found->left_out.front(), found->prefix.end_offset - 1));
     }
     services_.context.lines.warn(fmt::format("{} leaves out {} remote segment(s), such as {}", same.name(),
                                              found->left_out.size(), found->left_out.front()));

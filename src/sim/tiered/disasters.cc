@@ -121,8 +121,8 @@ void check_lost_disks(Environment& environment, Cluster& cluster, TierChecker& t
       broker.kill();
   }
   environment.bucket.faults = {};
-  start_and_await(environment, cluster, "archive adopted");
-  await(environment, "archive adopted", [&]() -> std::string {
+  const auto obstacle = [&]() -> std::string {
+    cluster.start_all();
     if (std::string text = cluster.unhealthy_because(); !text.empty()) return text;
     for (const auto& [name, range] : offloaded) {
       const log::Log& log = *cluster.log_of(cluster.metadata(name).leader().value, name);
@@ -131,7 +131,8 @@ void check_lost_disks(Environment& environment, Cluster& cluster, TierChecker& t
                          log.log_start_offset(), log.last_stable_offset());
     }
     return {};
-  });
+  };
+  await(environment, "archive adopted", obstacle, [&] { return tier.give_up_lost_segments(); });
   if (environment.report.clean()) tier.reader.read_everything();
   await(environment, "archive adopted", [&] { return tier.reader.unfinished(); });
 }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What tiered storage must have deleted some time after the storm.
+// What tiered storage must have deleted some time after the storm, and what the store has lost.
 
 #include "log/segment.h"
 #include "remote/catalog/catalog.h"
 #include "remote/objects/format/keys.h"
+#include "remote/objects/format/manifest.h"
 #include "replica/manager/directories/deleted_replicas.h"
 #include "sim/tiered/tier_checker.h"
 #include "sim/tiered/tiered_plan.h"
@@ -63,6 +64,42 @@ std::string_view reason_to_delete(Cluster& cluster, BrokerMachine& metadata_lead
   return is_replaced ? "it is unfinished, and other segments have its offsets" : "";
 }
 
+bool lacks_object(const Bucket& bucket, const catalog::RemoteSegment& segment) {
+  const std::string stem = objects::key_stem(segment, Bucket::key_prefix);
+  const auto has = [&](std::string_view suffix) {
+    return bucket.contents.objects.contains(stem + std::string(suffix));
+  };
+  return !has(objects::log_suffix) || !has(objects::indexes_suffix) || !has(objects::manifest_suffix);
+}
+
+// The latest segment that the catalog has finished, or that only a manifest shows.
+std::optional<catalog::RemoteSegment> latest_upload(Cluster& cluster, const Bucket& bucket,
+                                                    const TopicIdPartition& id) {
+  std::optional<catalog::RemoteSegment> latest;
+  std::set<Uuid> known;
+  const auto rank = [&](const auto& one) {
+    return std::tuple(one.epochs.back().epoch, one.end_offset, !lacks_object(bucket, one));
+  };
+  const auto add = [&](const catalog::RemoteSegment& one) {
+    if (!latest || rank(*latest) < rank(one)) latest = one;
+  };
+  for (const TopicPartition& name : cluster.partitions()) {
+    const NodeId leader = cluster.metadata(name).leader();
+    if (name.topic != catalog::metadata_topic || leader == no_node || !cluster.log_of(leader.value, name)) continue;
+    const catalog::Catalog catalog = read_catalog(cluster.broker(leader.value), leader_log(cluster, name));
+    for (const catalog::SegmentPtr& segment : catalog.of(id).all()) {
+      known.insert(segment->id);
+      if (segment->state == catalog::SegmentState::copy_finished) add(*segment);
+    }
+  }
+  for (const auto& [key, bytes] : bucket.contents.objects) {
+    if (!key.ends_with(objects::manifest_suffix)) continue;
+    const auto segment = objects::decode_manifest(bytes).value().segment;
+    if (segment && segment->partition == id && !known.contains(segment->id)) add(*segment);
+  }
+  return latest;
+}
+
 }  // namespace
 
 std::string TierChecker::pending_cleanup() {
@@ -86,6 +123,21 @@ std::string TierChecker::pending_local_retention(const TopicPartition& name) {
     if (is_due) return fmt::format("broker {} keeps the local segment {} of {}", id, oldest.base_offset, name.text());
   }
   return {};
+}
+
+bool TierChecker::give_up_lost_segments() {
+  std::set<std::string> topics;
+  for (const auto& [name, remote] : remote_) {
+    const TopicIdPartition id{cluster_.image()->topics.by_name(name.topic)->id, name.index};
+    const auto latest = latest_upload(cluster_, environment_.bucket, id);
+    if (latest && lacks_object(environment_.bucket, *latest)) topics.insert(name.topic);
+  }
+  for (const std::string& topic : topics) {
+    if (environment_.trace) environment_.trace("operator: gives up the lost segments of {}", topic);
+    environment_.run_until([this] { return workloads_.admin.idle(); }, std::chrono::seconds(30));
+    workloads_.admin.configure(topic, {{"unclean.leader.election.enable", "true"}}, [] {});
+  }
+  return !topics.empty();
 }
 
 std::string TierChecker::orphan() {

@@ -247,6 +247,9 @@ Result<std::string> restore_replica(const Parsed& parsed, const StoppedNode& nod
   for (const int32_t index : indexes) {
     if (survey.topics.size() != 1 || selected_history(survey.topics.front(), index).segments.empty())
       return fail(ErrorCode::INVALID_REQUEST, "the bucket has no usable segment of partition {} of {}", index, given);
+    // The cluster's catalog has the later history, and the next leader would continue that one.
+    if (selected_history(survey.topics.front(), index).is_abandoned)
+      return fail(ErrorCode::INVALID_REQUEST, "partition {}: an abandoned history needs `restore cluster`", index);
     if (const auto path = folders.existing(log::TopicPartition{survey.topics.front().name, index}))
       return fail(ErrorCode::INVALID_REQUEST, "{} exists; move it out of the log directory if it is of no use", *path);
   }

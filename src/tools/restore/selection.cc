@@ -65,6 +65,10 @@ void print_histories(const std::string& name, const Histories& histories, std::o
   }
   for (size_t i = 0; i < histories.size(); ++i) {
     out << fmt::format("History {}:{} has {}\n", name, i + 1, candidate_text(histories[i]));
+    if (histories[i].is_abandoned) {
+      out << fmt::format("  An unclean election has abandoned it. `restore cluster --history {}:{}` restores it\n",
+                         name, i + 1);
+    }
     const auto own = std::ranges::find_if(histories[i].segments,
                                           [&](const auto& segment) { return uses[segment.id] < histories.size(); });
     if (own == histories[i].segments.end()) continue;
@@ -73,24 +77,30 @@ void print_histories(const std::string& name, const Histories& histories, std::o
   }
 }
 
-// It removes the choice that it has applied from `unused`.
-bool select_history(const std::string& name, Histories& histories, bool takes_newest, std::set<std::string>& unused) {
-  for (size_t number = 1; number <= histories.size(); ++number) {
-    if (unused.erase(fmt::format("{}:{}", name, number)) == 0 && !(takes_newest && number == histories.size()))
-      continue;
-    objects::FoundPartition selected = histories[number - 1];
-    std::set<Uuid> seen;
-    for (const auto& segment : selected.segments) seen.insert(segment.id);
-    for (const auto& other : histories) {
-      for (const auto& segment : other.segments) {
-        if (seen.insert(segment.id).second)
-          selected.left_out.push_back(objects::segment_name(segment) + ": it belongs to another history");
-      }
-    }
-    histories = {std::move(selected)};
-    return true;
+// It returns an index, and removes the choice that it has applied from `unused`.
+std::optional<size_t> chosen_history(const std::string& name, const Histories& histories, bool takes_newest,
+                                     std::set<std::string>& unused) {
+  for (size_t i = 0; i < histories.size(); ++i) {
+    if (unused.erase(fmt::format("{}:{}", name, i + 1)) > 0) return i;
   }
-  return false;
+  const size_t lineages = std::ranges::count(histories, false, &objects::FoundPartition::is_abandoned);
+  return lineages == 1 || (lineages > 1 && takes_newest) ? std::optional(lineages - 1) : std::nullopt;
+}
+
+bool select_history(Histories& histories, std::optional<size_t> index) {
+  if (!index) return false;
+  objects::FoundPartition selected = histories[*index];
+  std::set<Uuid> seen;
+  for (const auto& segment : selected.segments) seen.insert(segment.id);
+  for (const auto& other : histories) {
+    if (other.is_abandoned && !selected.is_abandoned) continue;  // The survey has listed those segments.
+    for (const auto& segment : other.segments) {
+      if (seen.insert(segment.id).second)
+        selected.left_out.push_back(objects::segment_name(segment) + ": it belongs to another history");
+    }
+  }
+  histories = {std::move(selected)};
+  return true;
 }
 
 }  // namespace
@@ -107,7 +117,8 @@ Result<void> print_and_select(objects::BucketSurvey& survey, const std::vector<s
     for (auto& [index, histories] : topic.partitions) {
       const std::string name = TopicPartition{topic.name, index}.text();
       if (histories.size() > 1) print_histories(name, histories, out);
-      if (histories.size() > 1 && !select_history(name, histories, takes_newest, unused)) undecided.push_back(name);
+      if (histories.size() > 1 && !select_history(histories, chosen_history(name, histories, takes_newest, unused)))
+        undecided.push_back(name);
       else print_found_partition(name, selected_history(topic, index), out);
     }
   }

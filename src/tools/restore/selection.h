@@ -2,7 +2,7 @@
 // Castellan authors
 
 // Prints what a bucket has, and applies the operator's choices. It never chooses between two topics of one name, or
-// between two histories of a partition.
+// between two lineages of a partition. Within a lineage, the default is the history that the cluster has elected.
 
 #pragma once
 

@@ -14,6 +14,7 @@ from lib.node import Node, wait_until
 from lib.paths import castellan_binary
 from lib.previous_release import previous_binary
 from lib.tiered import TieredCase, folder_settings, local_segments, s3_settings
+from lib.watching import metrics, watched
 
 CATALOG = "__remote_log_metadata"
 
@@ -159,6 +160,28 @@ class BucketOwner(TieredCase):
         self.assert_serves(self.restored("--history", "newest"), "t")
         self.written = abandoned[:-3]
         self.assert_serves(self.restored("--history", "t-0:1"), "t")
+
+    def test_a_segment_that_was_given_up_can_be_restored_when_its_object_returns(self):
+        node = self.production()
+        self.lose_folders(node, "t-0")
+        last = max(self.root.rglob("*.log"))
+        away = last.rename(node.folder / "away")
+        watched(node).start()
+        wait_until(lambda: "the last of them is not usable" in node.log_text(), 30, node.log_tail)
+        self.assertGreater(metrics(node)["castellan_remote_bad_segments_total"], 0)
+        node.properties["unclean.leader.election.enable"] = "true"
+        node.restart()
+        abandoned, self.written = self.written[:6], self.written[:3]
+        self.offload(node)
+        self.lose_folders(node, "t-0")
+        away.rename(last)
+
+        refused = restore(node, "replica", "--topic", "t", "--partition", 0, "--history", "t-0:2", "--yes")
+        self.assertIn("an abandoned history needs `restore cluster`", refused.stderr)
+        self.forget_active_segment()
+        self.assert_serves(self.restored(), "t")
+        self.written = abandoned
+        self.assert_serves(self.restored("--history", "t-0:2"), "t")
 
     def test_a_backup_only_reads_also_after_its_metadata_log_has_lost_the_position(self):
         short_log = {"metadata.log.max.record.bytes.between.snapshots": 1000, "metadata.log.segment.ms": 1000}

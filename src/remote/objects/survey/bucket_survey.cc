@@ -7,6 +7,7 @@
 
 #include "common/base/parse_number.h"
 #include "common/base/words.h"
+#include "remote/catalog/history.h"
 #include "remote/objects/blocking_loop.h"
 
 namespace castellan::objects {
@@ -26,6 +27,18 @@ std::optional<std::pair<std::string, TopicIdPartition>> partition_of(std::string
   const auto index = parse_number<int32_t>(parts[1]);
   if (!id || id->is_reserved() || !index || *index < 0 || *index > max_found_partition) return std::nullopt;
   return std::pair(std::string(parts[0].substr(0, id_begin - 1)), TopicIdPartition{TopicId(*id), *index});
+}
+
+using Segments = std::vector<catalog::RemoteSegment>;
+
+// It adds the segments whose records that history has, or has deleted.
+void note_whole_segments(const FoundPartition& found, const Segments& segments, std::set<Uuid>& ids) {
+  const auto epochs = log::LeaderEpochCache::of(found.prefix.epochs, found.prefix.end_offset);
+  const catalog::History history{epochs, found.prefix.log_start, found.prefix.end_offset};
+  for (const catalog::RemoteSegment& segment : segments) {
+    if (segment.end_offset <= std::max(history.log_start, catalog::agreed_end(segment, history)))
+      ids.insert(segment.id);
+  }
 }
 
 class BucketScan {
@@ -70,11 +83,33 @@ class BucketScan {
     topic.highest_epoch = std::max(topic.highest_epoch, found.highest_epoch);
     std::ranges::move(found.left_out, std::back_inserter(survey_.left_out));
     std::vector<FoundPartition>& histories = topic.partitions[index];
-    for (Lineage& lineage : found.lineages) {
-      const auto find = [&](const auto& done) { find_latest_history(client_, std::move(lineage.segments), done); };
-      TRY(auto history, loop_.wait<FoundPartition>(find));
+    for (const Lineage& lineage : found.lineages) {
+      TRY(auto history, latest_history(lineage.segments));
       if (history.segments.empty()) std::ranges::move(history.left_out, std::back_inserter(survey_.left_out));
       else histories.push_back(std::move(history));
+    }
+    for (Lineage& lineage : found.lineages) TRY_VOID(add_abandoned_histories(std::move(lineage.segments), histories));
+    return {};
+  }
+
+  Result<FoundPartition> latest_history(const Segments& segments) {
+    return loop_.wait<FoundPartition>([&](const auto& done) { find_latest_history(client_, segments, done); });
+  }
+
+  // The latest segment that no history has yet is the end of another one.
+  Result<void> add_abandoned_histories(Segments segments, std::vector<FoundPartition>& histories) {
+    std::ranges::sort(segments, {}, [](const auto& one) { return std::pair(one.epochs.back().epoch, one.end_offset); });
+    std::set<Uuid> known;
+    for (const FoundPartition& history : histories) note_whole_segments(history, segments, known);
+    for (; !segments.empty(); segments.pop_back()) {
+      if (known.contains(segments.back().id)) continue;
+      TRY(const auto alone, latest_history({segments.back()}));
+      if (alone.segments.empty()) continue;
+      TRY(auto history, latest_history(segments));
+      if (history.segments.empty()) continue;
+      history.is_abandoned = true;
+      note_whole_segments(history, segments, known);
+      histories.push_back(std::move(history));
     }
     return {};
   }

@@ -16,7 +16,8 @@ struct FoundTopic {
   TopicId id;
   int32_t highest_epoch = 0;                    // It includes the segments that are left out.
   std::optional<TopicDescription> description;  // Apache Kafka and earlier releases write none.
-  // A partition has one history for each lineage with a usable segment. The last one has the latest upload.
+  // A partition has one history for each lineage with a usable segment. The last of them has the latest upload.
+  // The abandoned histories follow.
   std::map<int32_t, std::vector<FoundPartition>> partitions;
 
   bool has_segments() const;

@@ -87,15 +87,19 @@ TEST_F(Surveys, the_last_segment_gives_the_end_and_all_epochs) {
   EXPECT_TRUE(one.gaps.empty() && found.left_out.empty());
 }
 
-TEST_F(Surveys, the_history_with_the_highest_epoch_wins_also_if_it_is_shorter) {
+TEST_F(Surveys, the_history_with_the_highest_epoch_comes_before_those_that_elections_have_abandoned) {
   for (const int64_t start : {0, 10, 20, 30}) upload(start, start + 10);
   upload(15, 25, {{0, 0}, {2, 15}});
-  const FoundPartition one = only_partition();
-  EXPECT_EQ(ranges_of(one), (Ranges{{0, 10}, {10, 20}, {15, 25}}));
-  EXPECT_EQ(one.prefix.end_offset, 25);
-  EXPECT_TRUE(one.gaps.empty());
-  ASSERT_EQ(found.left_out.size(), 2u);
-  EXPECT_TRUE(found.left_out[0].ends_with("a later leader has replaced its records"));
+  upload(20, 22, {{0, 0}, {2, 15}, {3, 20}});
+  EXPECT_EQ(histories(), (std::vector<Ranges>{{{0, 10}, {10, 20}, {15, 25}, {20, 22}},
+                                              {{0, 10}, {10, 20}, {15, 25}},
+                                              {{0, 10}, {10, 20}, {20, 30}, {30, 40}}}));
+  const auto& all = found.topics[0].partitions[partition.index];
+  EXPECT_TRUE(!all.at(0).is_abandoned && all.at(1).is_abandoned && all.at(2).is_abandoned);
+  EXPECT_EQ(all[0].prefix.end_offset, 22);
+  EXPECT_TRUE(all[0].gaps.empty());
+  ASSERT_EQ(all[0].left_out.size(), 2u);
+  EXPECT_TRUE(all[0].left_out[0].ends_with("a later leader has replaced its records"));
 }
 
 TEST_F(Surveys, other_records_in_the_same_epoch_are_another_history) {

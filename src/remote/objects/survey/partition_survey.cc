@@ -78,11 +78,11 @@ class LineageSearch : public std::enable_shared_from_this<LineageSearch> {
 
   void add(const std::string& stem, const ListedSizes& sizes, const Manifest& manifest) {
     found_.highest_epoch = std::max(found_.highest_epoch, manifest.segment->epochs.back().epoch);
-    if (sizes.log != manifest.chunks.stored_size())
-      return reject(stem, {ErrorCode::CORRUPT_MESSAGE, "its .log object is missing or has a wrong size"});
-    if (sizes.indexes < manifest.index_position(index_kinds))
-      return reject(stem, {ErrorCode::CORRUPT_MESSAGE, "its .indexes object is missing or too short"});
-    complete_.push_back({*manifest.segment, manifest.lineage});
+    const bool has_log = sizes.log == manifest.chunks.stored_size();
+    const bool has_indexes = sizes.indexes >= manifest.index_position(index_kinds);
+    (has_log && has_indexes ? complete_ : found_.incomplete).push_back({*manifest.segment, manifest.lineage});
+    if (!has_log) reject(stem, {ErrorCode::CORRUPT_MESSAGE, "its .log object is missing or has a wrong size"});
+    else if (!has_indexes) reject(stem, {ErrorCode::CORRUPT_MESSAGE, "its .indexes object is missing or too short"});
   }
 
   void reject(const std::string& stem, const Error& error) {

@@ -17,8 +17,9 @@
 namespace castellan::objects {
 
 struct FoundLineages {
-  std::vector<Lineage> lineages;  // The last one has the latest upload.
-  int32_t highest_epoch = 0;      // It includes the segments that are left out.
+  std::vector<Lineage> lineages;            // The last one has the latest upload.
+  int32_t highest_epoch = 0;                // It includes the segments that are left out.
+  std::vector<UploadedSegment> incomplete;  // These are left out, but have a manifest.
   std::vector<std::string> left_out;
 };
 
@@ -35,6 +36,7 @@ struct FoundPartition {
   std::vector<catalog::RemoteSegment> segments;  // by start offset; there is none if all are unusable
   log::RemotePrefix prefix;
   std::vector<Gap> gaps;
+  bool is_abandoned = false;  // An unclean election has replaced this history with another one of its lineage.
   std::vector<std::string> left_out;
 };
 
