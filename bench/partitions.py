@@ -187,7 +187,13 @@ def restart(cluster: Cluster, node: Node, size: int) -> dict[str, float]:
         f"in each ISR after {time.monotonic() - stopped:.1f} s ({node.cpu_seconds():.1f} CPU s)",
         flush=True,
     )
-    return {"stop": stopped - begun, "start": node.seconds_to_ready, "CPU time of a start": start_cpu_seconds}
+    return {
+        "stop": stopped - begun,
+        "start": node.seconds_to_ready,
+        "CPU time of a start": start_cpu_seconds,
+        # Releases differ in how much work they leave until after they serve.
+        "CPU time until the node is in each ISR": node.cpu_seconds(),
+    }
 
 
 def large(targets: Targets) -> None:
