@@ -83,12 +83,6 @@ Result<void> restore_epochs(Services& services, Partition& partition) {
   return restore_epochs(services, partition);
 }
 
-// Valid segments have all offsets from the log start to this one.
-int64_t covered_end(const catalog::PartitionCatalog& segments, const catalog::History& history) {
-  const auto chain = segments.covering(history, history.log_start, history.log_end);
-  return chain.empty() ? history.log_start : chain.back()->end_offset;
-}
-
 }  // namespace
 
 Result<void> reconcile_log_start(Services& services, Partition& partition) {
@@ -105,7 +99,7 @@ Result<void> reconcile_log_start(Services& services, Partition& partition) {
 Result<void> adopt_uploaded_epochs(Services& services, Partition& partition) {
   log::Log& log = *partition.log();
   const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
-  const int64_t end = covered_end(segments, history_of(log));
+  const int64_t end = segments.covered_end(history_of(log));
   if (segments.finished_holding(end).empty()) return {};
   const SegmentPtr source = segments.first_valid_from(history_of(log), end);
   if (!source || source->end_offset > log.high_watermark()) return {};
@@ -119,7 +113,7 @@ Result<void> adopt_uploaded_epochs(Services& services, Partition& partition) {
     if (own.epoch > last->epoch) epochs.assign(own.epoch, own.start_offset);
   }
   epochs.truncate_from_start(log.log_start_offset());
-  if (covered_end(segments, {epochs, log.log_start_offset(), log.log_end_offset()}) <= end) return {};
+  if (segments.covered_end({epochs, log.log_start_offset(), log.log_end_offset()}) <= end) return {};
   log.epoch_file().replace(std::move(epochs));
   logging::server.info("{}: the leader epochs before offset {} are taken from the remote tier", partition.name(),
                        source->end_offset);
@@ -157,15 +151,8 @@ void record_log_start(Services& services, const Partition& leader) {
 }
 
 int64_t count_missing_offsets(const Services& services, const Partition& partition) {
-  const catalog::History history = history_of(*partition.log());
-  const int64_t end = partition.log()->segments().start_offset();
-  int64_t missing = 0;
-  for (int64_t offset = history.log_start; offset < end;) {
-    const auto next = services.segments_of(partition.id()).next_from(history, offset);
-    missing += std::clamp(next ? next->segment->start_offset : end, offset, end) - offset;
-    offset = next ? next->end_offset : end;
-  }
-  return missing;
+  const log::Log& log = *partition.log();
+  return services.segments_of(partition.id()).missing_offsets(history_of(log), log.segments().start_offset());
 }
 
 }  // namespace castellan::tier

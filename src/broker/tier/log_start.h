@@ -19,7 +19,7 @@ Result<void> reconcile_log_start(Services& services, Partition& partition);
 
 // A replica that has copied a compacted log lacks epochs, or dates them late. Remote segments of its own history can
 // then seem to be of another one. It takes the epochs of a later valid segment if they make more segments valid.
-// The first call only begins the download. It looks at all remote segments.
+// The first call only begins the download.
 Result<void> adopt_uploaded_epochs(Services& services, Partition& partition);
 
 // For a leader: retention.ms and retention.bytes over both tiers.

@@ -153,7 +153,7 @@ Result<void> RemoteLogManager::visit_leader(Partition& partition, Replica& repli
   const bool may_delete = surroundings_.has_lease();
   if (!may_delete) visit_after(id, visit_retry_interval);
   if (replica.is_in_pass) forget_irreplaceable_distrust(services_, partition);
-  // Each record of the catalog brings a visit, so what looks at all remote segments waits for the pass.
+  // Each record of the catalog brings a visit, so what looks at the whole remote log waits for the pass.
   if (may_delete && config.is_enabled && replica.is_in_pass && !ownership_.is_second_cluster())
     TRY_VOID(apply_total_retention(services_, partition));
   const bool deletes_all = !config.is_enabled && config.deletes_on_disable;

@@ -76,6 +76,14 @@ class PartitionCatalog {
   // The offset up to which this history's copy_finished segments were deleted, other than as duplicates, or -1.
   int64_t deleted_end(const History& history) const;
 
+  // --- These three take a few lookups for each run (segment_index.h), however long it is.
+  // Valid segments have all offsets from the log start to this one.
+  int64_t covered_end(const History& history) const;
+  // The number of offsets from the log start to `until` that no segment can serve.
+  int64_t missing_offsets(const History& history, int64_t until) const;
+  // Visits the chain from the log start on. Each call stands for one segment and the part of its run that follows it.
+  void visit_runs(const History& history, const std::function<void(const RemoteSegment&, const RunPart&)>& visit) const;
+
   // For a replica without a history: the copy_finished segments that have `offset`, in the order of their ends.
   std::vector<SegmentPtr> finished_holding(int64_t offset) const;
   // Whether a copy_finished segment of any history has an offset in [from, until).

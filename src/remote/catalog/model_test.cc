@@ -276,5 +276,63 @@ TEST_F(CatalogModel, garbage_has_no_offset_that_is_still_needed) {
   });
 }
 
+// These walks take one segment at a time.
+void expect_totals_of_plain_walks(const PartitionCatalog& catalog, const History& history, int64_t until) {
+  RemoteSize size;
+  int64_t counted_end = 0;
+  catalog.visit_chain(history, history.log_start, [&](const SegmentPtr& segment) {
+    const int64_t from = std::max(std::exchange(counted_end, segment->end_offset), segment->start_offset);
+    size.bytes += segment->size * (segment->end_offset - from) / (segment->end_offset - segment->start_offset);
+    ++size.segments;
+    return true;
+  });
+  EXPECT_EQ(remote_size(catalog, history), size);
+  const auto chain = catalog.covering(history, history.log_start, history.log_end);
+  EXPECT_EQ(catalog.covered_end(history), chain.empty() ? history.log_start : chain.back()->end_offset);
+  int64_t missing = 0;
+  for (int64_t offset = history.log_start; offset < until;) {
+    const auto next = catalog.next_from(history, offset);
+    missing += std::clamp(next ? next->segment->start_offset : until, offset, until) - offset;
+    offset = next ? next->end_offset : until;
+  }
+  EXPECT_EQ(catalog.missing_offsets(history, until), missing);
+}
+
+TEST_F(CatalogModel, running_totals_equal_the_plain_walks_after_each_change) {
+  for_each_seed([&](const History& history) {
+    const auto compare = [&] {
+      expect_totals_of_plain_walks(*catalog_, history, log_end_);
+      const std::set<Uuid> excluded{{1, prng_.below(50)}, {1, prng_.below(50)}};
+      const auto late = epochs_from({{0, prng_.between(0, 9)}, {2, prng_.between(9, 30)}, {6, prng_.between(30, 50)}});
+      const History other{prng_.chance(0.5) ? late : cache_, prng_.between(0, 20), prng_.between(20, 50), &excluded};
+      expect_totals_of_plain_walks(*catalog_, other, prng_.between(0, offsets));
+    };
+    const Epochs& source = segments_.empty() ? own_ : segments_.front().source;
+    std::vector<RemoteSegment> uploads;
+    for (int64_t start = 0; start < offsets; start = uploads.back().end_offset) {
+      const int64_t end = std::min(offsets, start + prng_.between(1, 3));
+      const int64_t first_known = prng_.chance(0.9) ? start : prng_.between(start, end);
+      uploads.push_back(test_segment(20 + uploads.size(), start, end, entries_of(source, first_known, end)));
+      if (first_known == end) uploads.back().epochs = {{source[start], end}};
+      uploads.back().size = static_cast<int32_t>(prng_.between(1, INT32_MAX));
+    }
+    const auto any_upload = [&]() -> RemoteSegment& { return uploads[prng_.below(uploads.size())]; };
+    if (prng_.chance(0.3)) std::ranges::reverse(uploads);
+    while (prng_.chance(0.5)) std::swap(uploads.front(), any_upload());
+    if (prng_.chance(0.7)) catalog_ = {};
+    for (const RemoteSegment& upload : uploads) {
+      catalog_.add(upload);
+      compare();
+    }
+    for (const ModelSegment& overlapping : segments_) {
+      catalog_.add(overlapping.value, prng_.chance(0.5) ? copy_finished : delete_finished);
+      compare();
+      const SegmentState state = prng_.chance(0.5) ? copy_finished : delete_started;
+      catalog_.apply(any_upload(), state);
+      compare();
+    }
+  });
+}
+
 }  // namespace model_test
 }  // namespace castellan::catalog

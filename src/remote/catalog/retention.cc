@@ -50,10 +50,9 @@ bool is_covered(const PartitionCatalog& catalog, const History& history, const R
 RemoteSize remote_size(const PartitionCatalog& catalog, const History& history) {
   RemoteSize size;
   int64_t counted_end = 0;
-  catalog.visit_chain(history, history.log_start, [&](const SegmentPtr& segment) {
-    size.bytes += bytes_from(*segment, std::exchange(counted_end, segment->end_offset));
-    ++size.segments;
-    return true;
+  catalog.visit_runs(history, [&](const RemoteSegment& segment, const RunPart& rest) {
+    size = size + RemoteSize{bytes_from(segment, counted_end), 1} + rest.size;
+    counted_end = rest.end_offset;
   });
   return size;
 }

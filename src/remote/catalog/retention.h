@@ -23,13 +23,6 @@ struct RetentionInput {
 // must stay ends the search. A segment expires by size if at least retention_bytes lie behind it.
 int64_t retained_start(const PartitionCatalog& catalog, const History& history, const RetentionInput& input);
 
-struct RemoteSize {
-  uint64_t bytes = 0;
-  int64_t segments = 0;
-
-  friend bool operator==(const RemoteSize&, const RemoteSize&) = default;
-};
-
 // The size of the valid segments from the log start on. A segment that overlaps the one before it counts with the share
 // of its offsets that are new.
 RemoteSize remote_size(const PartitionCatalog& catalog, const History& history);
