@@ -10,6 +10,7 @@
 #include "replica/fetcher/replication.h"
 #include "replica/manager/partitions/cold_reads.h"
 #include "replica/manager/recovery/archive_wait.h"
+#include "replica/manager/recovery/failed_sends.h"
 #include "replica/manager/recovery/gap_copying.h"
 #include "replica/manager/replica_manager.h"
 #include "replica/manager/partitions/sendable.h"
@@ -302,6 +303,7 @@ void read_one(Processor& processor, FetchTarget& target, const FetchLimits& limi
     if (io::is_not_found(error) || (is_local && is_disk_error)) broker.partitions().on_read_error(partition, error);
     return refuse(error.code);
   }
+  store::watch_sends(broker.context(), broker.partitions(), partition, read->segment_base_offset, *records);
   data.records = std::move(*records);
   result.bytes += read->length;
 }

@@ -6,6 +6,7 @@
 #include "broker/share_fetch/batch_range.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions/cold_reads.h"
+#include "replica/manager/recovery/failed_sends.h"
 #include "replica/manager/recovery/gap_copying.h"
 #include "replica/manager/replica_manager.h"
 
@@ -187,6 +188,10 @@ class WaitingShareFetch : public store::Waiting {
       if (!records) {
         on_read_error(target, records.error());
         continue;
+      }
+      if (const auto partition = surroundings_.led(target.place)) {
+        store::watch_sends(surroundings_.context, surroundings_.partitions, **partition,
+                           target.stretch->data.segment_base_offset, *records);
       }
       // The first partition that delivers counts, since it may have left almost nothing for the later ones.
       if (demand.records_max == limits_.demand.records_max) session_->served_last = target.place;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/base/check.h"
+#include "system/io/send_watch.h"
 
 namespace castellan::net {
 
@@ -75,7 +76,9 @@ io::Transport::Step SendQueue::send_memory(io::Transport& transport) {
 
 io::Transport::Step SendQueue::send_file(io::Transport& transport) {
   const wire::FileSlice& slice = *parts_[next_].file;
-  return transport.send_file(slice.fd, slice.position + done_in_part_, slice.length - done_in_part_);
+  const auto step = transport.send_file(slice.fd, slice.position + done_in_part_, slice.length - done_in_part_);
+  if (step.outcome == io::Transport::Outcome::failed) io::SendWatch::report_failure(slice.owner);
+  return step;
 }
 
 void SendQueue::advance(size_t bytes) {

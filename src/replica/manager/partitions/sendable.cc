@@ -14,7 +14,7 @@ namespace castellan::store {
 
 namespace {
 
-// An error of sendfile only closes the connection. That of a read reaches the partition and its log directory.
+// An error of sendfile closes the connection. That of a read fails only one partition of the response.
 bool would_sendfile_fail(int fd, uint64_t end) {
   // A file system that has shut down refuses even an empty read, which needs no disk.
   if (char unused = 0; ::pread(fd, &unused, 0, 0) < 0) return true;

@@ -73,7 +73,7 @@ void Scrub::finish(const LogId& log, log::VerifyTask& task, Duration took) {
     const auto finished = partition->log()->integrity().finish_verify(task);
     if (!finished && !(task.is_scrub && io::is_shortage(finished.error())))
       context_.lines.complain(fmt::format("{}: {}", partition->name(), finished.error().message));
-    if (!finished && io::is_not_found(finished.error())) partitions_.on_storage_error(*partition, finished.error());
+    if (!finished && !io::is_shortage(finished.error())) partitions_.on_read_error(*partition, finished.error());
     partitions_.note_damage(*partition);
   }
   const MonotonicTime now = context_.now().monotonic;
