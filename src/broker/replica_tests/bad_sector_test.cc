@@ -38,12 +38,23 @@ struct OneDisk : TestCluster {
   std::string path = "/data/t-0/" + log::segment_file_name(2, log::log_suffix);
 };
 
-TEST(BadSector, the_scrub_fails_the_directory_except_in_a_shortage) {
+TEST(BadSector, the_scrub_takes_a_replica_offline_if_its_partition_can_spare_it) {
   for (const int error : {EIO, EMFILE, EAGAIN}) {
-    OneDisk cluster;
-    cluster.fail_reads(error);
-    EXPECT_FALSE(cluster.fails_within(1));
-    EXPECT_EQ(cluster.fails_within(30), error == EIO) << error;
+    TestCluster cluster(2);
+    cluster.set_metadata_version(27);
+    cluster.create_topic("spare", {1, 2});
+    cluster.create_topic("only", {1});
+    cluster.create_topic("needed", {1, 2}, {{"min.insync.replicas", "2"}});
+    for (const char* topic : {"spare", "only", "needed"}) ASSERT_EQ(cluster.produce(1, topic, "v"), ErrorCode::NONE);
+    cluster.run_for(std::chrono::seconds(1));
+    cluster.disk(1).fail_when([error](auto operation, const std::string& path) {
+      const bool fails = operation == io::MemoryFileSystem::Operation::read && path.ends_with(".log");
+      return fails ? std::optional(error) : std::nullopt;
+    });
+    cluster.run_for(std::chrono::seconds(30));
+    EXPECT_EQ(cluster.partition(1, "spare").offline(), error == EIO) << error;
+    EXPECT_EQ(cluster.leader("spare"), error == EIO ? 2 : 1);
+    EXPECT_FALSE(cluster.partition(1, "only").offline() || cluster.partition(1, "needed").offline());
   }
 }
 

@@ -3,7 +3,9 @@
 
 #include "replica/manager/recovery/scrub.h"
 
+#include "common/logging/logger.h"
 #include "replica/manager/context.h"
+#include "replica/manager/lifecycle/resignations.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
@@ -18,6 +20,21 @@ constexpr uint64_t scrub_piece_bytes = 2 << 20;
 // A small segment counts as this much: it costs a seek and a wake-up all the same.
 constexpr uint64_t min_charged_bytes = 256 << 10;
 constexpr std::chrono::seconds pause_between_passes{15};
+
+// Nobody may rely on an unreadable replica. But no client has asked for those bytes, and each start finds them again.
+// So a background check stops neither the directory nor a replica that its partition needs.
+void on_check_failed(Context& context, ReplicaManager& partitions, Partition& partition, const Error& error) {
+  if (io::is_not_found(error)) return partitions.on_storage_error(partition, error);
+  if (error.code != ErrorCode::KAFKA_STORAGE_ERROR || io::is_shortage(error)) return;
+  const auto isr = partition.metadata().isr();
+  const auto others = std::ssize(isr) - std::ranges::count(isr, context.node_id);
+  if (others < partition.config().min_insync_replicas || !partitions.resignations().are_supported()) return;
+  logging::server.error("{} is offline: {}", partition.name(), error.message);
+  partitions.flusher().flush(partition);
+  if (partition.offline()) return;
+  partitions.take_offline(partition, error.message);
+  partitions.resignations().report_offline(partition);
+}
 
 }  // namespace
 
@@ -73,7 +90,7 @@ void Scrub::finish(const LogId& log, log::VerifyTask& task, Duration took) {
     const auto finished = partition->log()->integrity().finish_verify(task);
     if (!finished && !(task.is_scrub && io::is_shortage(finished.error())))
       context_.lines.complain(fmt::format("{}: {}", partition->name(), finished.error().message));
-    if (!finished && !io::is_shortage(finished.error())) partitions_.on_read_error(*partition, finished.error());
+    if (!finished) on_check_failed(context_, partitions_, *partition, finished.error());
     partitions_.note_damage(*partition);
   }
   const MonotonicTime now = context_.now().monotonic;
