@@ -38,24 +38,79 @@ struct OneDisk : TestCluster {
   std::string path = "/data/t-0/" + log::segment_file_name(2, log::log_suffix);
 };
 
-TEST(BadSector, the_scrub_takes_a_replica_offline_if_its_partition_can_spare_it) {
-  for (const int error : {EIO, EMFILE, EAGAIN}) {
-    TestCluster cluster(2);
-    cluster.set_metadata_version(27);
-    cluster.create_topic("spare", {1, 2});
-    cluster.create_topic("only", {1});
-    cluster.create_topic("needed", {1, 2}, {{"min.insync.replicas", "2"}});
-    for (const char* topic : {"spare", "only", "needed"}) ASSERT_EQ(cluster.produce(1, topic, "v"), ErrorCode::NONE);
-    cluster.run_for(std::chrono::seconds(1));
-    cluster.disk(1).fail_when([error](auto operation, const std::string& path) {
-      const bool fails = operation == io::MemoryFileSystem::Operation::read && path.ends_with(".log");
+struct TwoDisks : TestCluster {
+  explicit TwoDisks(const char* min_insync_replicas = "1") : TestCluster(2) {
+    set_metadata_version(27);
+    create_topic("t", {1, 2}, {{"internal.segment.bytes", "200"}, {"min.insync.replicas", min_insync_replicas}});
+    for (int i = 0; i < 6; ++i) EXPECT_EQ(produce(1, "t", "v"), ErrorCode::NONE);
+    run_for(std::chrono::seconds(1));
+  }
+  // The scrub has made a pass when this returns. An error of 0 ends the failures.
+  void fail_reads(int node, int error) {
+    disk(node).fail_when([error](auto operation, const std::string& path) {
+      const bool fails = error && operation == io::MemoryFileSystem::Operation::read &&
+                         path.ends_with(log::segment_file_name(2, log::log_suffix));
       return fails ? std::optional(error) : std::nullopt;
     });
-    cluster.run_for(std::chrono::seconds(30));
-    EXPECT_EQ(cluster.partition(1, "spare").offline(), error == EIO) << error;
-    EXPECT_EQ(cluster.leader("spare"), error == EIO ? 2 : 1);
-    EXPECT_FALSE(cluster.partition(1, "only").offline() || cluster.partition(1, "needed").offline());
+    run_for(std::chrono::seconds(30));
   }
+  bool has_resigned(int node) { return partition(node, "t").replica().has_resigned(); }
+};
+
+TEST(BadSector, an_unreadable_replica_resigns_except_in_a_shortage) {
+  for (const int error : {EIO, EMFILE, EAGAIN}) {
+    TwoDisks cluster;
+    cluster.fail_reads(1, error);
+    EXPECT_FALSE(cluster.partition(1, "t").offline());
+    EXPECT_EQ(cluster.has_resigned(1), error == EIO) << error;
+    EXPECT_EQ(cluster.leader("t"), error == EIO ? 2 : 1);
+  }
+}
+
+TEST(BadSector, it_stays_if_the_minimum_isr_needs_it) {
+  TwoDisks cluster("2");
+  cluster.fail_reads(1, EIO);
+  EXPECT_FALSE(cluster.has_resigned(1));
+  EXPECT_EQ(cluster.produce(1, "t", "v"), ErrorCode::NONE);
+}
+
+TEST(BadSector, it_keeps_leading_if_elections_may_be_unclean) {
+  TwoDisks cluster;
+  cluster.set_config("t", "unclean.leader.election.enable", "true");
+  cluster.fail_reads(1, EIO);
+  EXPECT_EQ(cluster.leader("t"), 1);
+}
+
+TEST(BadSector, it_keeps_fetching_and_rejoins_when_the_minimum_isr_needs_it) {
+  TwoDisks cluster;
+  cluster.fail_reads(2, EIO);
+  ASSERT_TRUE(cluster.has_resigned(2));
+  ASSERT_EQ(cluster.produce(1, "t", "v"), ErrorCode::NONE);
+  cluster.run_for(std::chrono::seconds(1));
+  EXPECT_EQ(cluster.partition(2, "t").log()->log_end_offset(), 7);
+  cluster.set_config("t", "min.insync.replicas", "2");
+  cluster.run_for(std::chrono::seconds(30));
+  EXPECT_EQ(cluster.partition(1, "t").metadata().isr().size(), 2u);
+}
+
+TEST(BadSector, it_rejoins_when_the_segment_is_readable_again_or_deleted) {
+  for (const bool is_deleted : {false, true}) {
+    TwoDisks cluster;
+    cluster.fail_reads(2, EIO);
+    ASSERT_TRUE(cluster.has_resigned(2));
+    ASSERT_TRUE(cluster.partition(1, "t").log()->advance_log_start(is_deleted ? 4 : 0));
+    ASSERT_EQ(cluster.produce(1, "t", "v"), ErrorCode::NONE);
+    cluster.fail_reads(2, is_deleted ? EIO : 0);
+    cluster.run_for(std::chrono::minutes(6));
+    EXPECT_EQ(cluster.partition(1, "t").metadata().isr().size(), 2u) << is_deleted;
+  }
+}
+
+TEST(BadSector, one_of_two_unreadable_replicas_leads) {
+  TwoDisks cluster;
+  cluster.fail_reads(1, EIO);
+  cluster.fail_reads(2, EIO);
+  EXPECT_EQ(cluster.produce(2, "t", "v"), ErrorCode::NONE);
 }
 
 TEST(BadSector, a_failed_send_fails_the_directory_except_in_a_shortage) {

@@ -41,11 +41,41 @@ partition::ReplicaView Resignations::view_of(const Partition& partition) const {
                               .disk_hangs = logs_.directories().hangs(partition.directory())};
   const RepairProgress& repairs = partition.repairs();
   if (planted(Fault::damaged_replica_leads)) return view;
-  if (view.leader != view.self && repairs.repairs_postponed >= max_repairs_postponed) return view;
+  const bool is_unreadable = unreadable_.contains(partition.id());
+  const bool awaits_repair = view.leader == view.self || repairs.repairs_postponed < max_repairs_postponed;
   for (const NodeId other : metadata.replicas()) {
-    if (repairs.repairable_from(other, partition.damage())) view.repair_sources.push_back(other);
+    if (is_unreadable || (awaits_repair && repairs.repairable_from(other, partition.damage())))
+      view.repair_sources.push_back(other);
   }
   return view;
+}
+
+// Such a replica can still store new records, so it must not cost its partition a write or a leader.
+bool Resignations::should_stay_out(const Partition& partition, int64_t unreadable_segment) const {
+  if (partition.offline() || partition.leader() == no_node) return false;
+  const log::SegmentSet& segments = partition.log()->segments();
+  if (segments.find(unreadable_segment) == segments.end()) return false;
+  // If the others resign at the same moment, an unclean election could choose one that lacks records.
+  if (partition.leader() == context_.node_id && partition.config().unclean_leader_election_enable) return false;
+  const auto isr = partition.metadata().isr();
+  return std::ssize(isr) - std::ranges::count(isr, context_.node_id) >= partition.config().min_insync_replicas;
+}
+
+void Resignations::on_segment_unreadable(Partition& partition, int64_t base_offset) {
+  unreadable_[partition.id()] = base_offset;
+  update(partition);
+}
+
+void Resignations::on_segment_read(Partition& partition, int64_t base_offset) {
+  const auto found = unreadable_.find(partition.id());
+  if (found == unreadable_.end()) return;
+  if (found->second == base_offset) unreadable_.erase(found);
+  update(partition);  // Retention may also have deleted that segment.
+}
+
+void Resignations::forget(const TopicIdPartition& id) {
+  assignments_.forget(id);
+  unreadable_.erase(id);
 }
 
 void Resignations::update(Partition& partition) {
@@ -61,6 +91,8 @@ void Resignations::update(Partition& partition) {
 void Resignations::decide(Partition& partition) {
   partitions_.check_claimed(partition);
   using Resign = partition::ReplicaActions::Resign;
+  const auto unreadable = unreadable_.find(partition.id());
+  if (unreadable != unreadable_.end() && !should_stay_out(partition, unreadable->second)) unreadable_.erase(unreadable);
   if (!are_supported()) return;
   const partition::ReplicaActions actions = partition.step(Replica::Review{view_of(partition)});
   if (partition.config().unclean_leader_election_enable) {

@@ -11,6 +11,7 @@
 
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 
@@ -33,6 +34,10 @@ class Resignations {
   // Lets the replica resign or rejoin, by its recorded health.
   void decide(Partition& partition);
   void on_caught_up(Partition& partition, bool has_appended);
+  // A background check could not read this segment. The replica resigns if its partition can spare it.
+  void on_segment_unreadable(Partition& partition, int64_t base_offset);
+  // A background check has read this segment to its end.
+  void on_segment_read(Partition& partition, int64_t base_offset);
   // Watches the directory until its deferred changes are written. The heartbeats continue while a disk hangs.
   void on_directory_behind(const std::string& path);
 
@@ -42,10 +47,11 @@ class Resignations {
   void report_offline(Partition& partition);
   // Reports each replica, when the metadata begins to record directories.
   void report_all();
-  void forget(const TopicIdPartition& id) { assignments_.forget(id); }
+  void forget(const TopicIdPartition& id);
 
  private:
   partition::ReplicaView view_of(const Partition& partition) const;
+  bool should_stay_out(const Partition& partition, int64_t unreadable_segment) const;
   void wait_for_space(Partition& partition);
   void offer_what_is_left(Partition& partition);
   void watch_slow_directory(const std::string& path);
@@ -55,6 +61,9 @@ class Resignations {
   LogManager& logs_;
   DirectoryAssignments assignments_;
   std::set<std::string> slow_directories_;  // Invariant: each one that is online has exactly one timer.
+  // The replicas that stay out of the ISR because of an unreadable segment, with its base offset. One that its
+  // partition needs leaves this map until its next failed check, so that two of them do not resign and rejoin in step.
+  std::map<TopicIdPartition, int64_t> unreadable_;
 };
 
 }  // namespace castellan::store

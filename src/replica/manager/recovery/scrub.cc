@@ -3,7 +3,6 @@
 
 #include "replica/manager/recovery/scrub.h"
 
-#include "common/logging/logger.h"
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/resignations.h"
 #include "replica/manager/replica_manager.h"
@@ -21,19 +20,17 @@ constexpr uint64_t scrub_piece_bytes = 2 << 20;
 constexpr uint64_t min_charged_bytes = 256 << 10;
 constexpr std::chrono::seconds pause_between_passes{15};
 
-// Nobody may rely on an unreadable replica. But no client has asked for those bytes, and each start finds them again.
-// So a background check stops neither the directory nor a replica that its partition needs.
-void on_check_failed(Context& context, ReplicaManager& partitions, Partition& partition, const Error& error) {
-  if (io::is_not_found(error)) return partitions.on_storage_error(partition, error);
-  if (error.code != ErrorCode::KAFKA_STORAGE_ERROR || io::is_shortage(error)) return;
-  const auto isr = partition.metadata().isr();
-  const auto others = std::ssize(isr) - std::ranges::count(isr, context.node_id);
-  if (others < partition.config().min_insync_replicas || !partitions.resignations().are_supported()) return;
-  logging::server.error("{} is offline: {}", partition.name(), error.message);
-  partitions.flusher().flush(partition);
-  if (partition.offline()) return;
-  partitions.take_offline(partition, error.message);
-  partitions.resignations().report_offline(partition);
+// No client has asked for these bytes, and each start finds them again. So a read error does not fail the directory.
+void on_checked(ReplicaManager& partitions, Partition& partition, const log::VerifyTask& task,
+                const Result<void>& result) {
+  if (result) {
+    if (task.bad && task.reading.position >= task.size)
+      partitions.resignations().on_segment_read(partition, task.from.base_offset);
+  } else if (io::is_not_found(result.error())) {
+    partitions.on_storage_error(partition, result.error());
+  } else if (result.error().code == ErrorCode::KAFKA_STORAGE_ERROR && !io::is_shortage(result.error())) {
+    partitions.resignations().on_segment_unreadable(partition, task.from.base_offset);
+  }
 }
 
 }  // namespace
@@ -90,7 +87,7 @@ void Scrub::finish(const LogId& log, log::VerifyTask& task, Duration took) {
     const auto finished = partition->log()->integrity().finish_verify(task);
     if (!finished && !(task.is_scrub && io::is_shortage(finished.error())))
       context_.lines.complain(fmt::format("{}: {}", partition->name(), finished.error().message));
-    if (!finished) on_check_failed(context_, partitions_, *partition, finished.error());
+    on_checked(partitions_, *partition, task, finished);
     partitions_.note_damage(*partition);
   }
   const MonotonicTime now = context_.now().monotonic;
