@@ -263,6 +263,31 @@ TEST_F(TieredAdoption, without_the_catalog_the_manifests_show_that_objects_are_m
   expect_log({"a", "b", "c"});
 }
 
+TEST_F(TieredAdoption, without_the_catalog_the_key_of_a_damaged_manifest_shows_its_segment) {
+  const auto all = cluster_->bucket.objects;
+  const auto manifests = keys(".rsm-manifest");
+  ASSERT_EQ(manifests.size(), 3u);
+  for (size_t i = 0; i < manifests.size(); ++i) cluster_->bucket.objects[manifests[i]].resize(10 * i);
+  replace_disks();
+  lose_catalog();
+  cluster_->elect("t", 1, {1});
+  for (const std::string& key : manifests) {
+    expect_refusals();
+    cluster_->bucket.objects[key] = all.at(key);
+  }
+  expect_log({"a", "b", "c"});
+}
+
+TEST_F(TieredAdoption, unclean_elections_give_up_the_segment_of_a_damaged_last_manifest) {
+  cluster_->bucket.objects[keys(".rsm-manifest").back()].resize(10);
+  replace_disks();
+  lose_catalog();
+  cluster_->elect("t", 1, {1});
+  expect_refusals();
+  cluster_->set_config("t", "unclean.leader.election.enable", "true");
+  expect_log({"a", "b"});
+}
+
 TEST_F(TieredAdoption, the_log_ends_before_a_lost_last_segment_once_unclean_elections_are_enabled) {
   cluster_->bucket.objects.erase(keys(".log").back());
   replace_disks();

@@ -75,7 +75,7 @@ Result<Adoption::Found> Adoption::own_segments(Result<objects::FoundLineages> fo
                 "unwanted ones out of the partition's folder",
                 count);
   }
-  Found own;
+  Found own{.damaged_manifests = std::move(found->damaged_manifests)};
   if (lineages.size() == 1) own.complete = std::move(lineages.front().segments);
   for (objects::UploadedSegment& upload : found->incomplete) {
     if (is_accepted(upload.lineage)) own.incomplete.push_back(std::move(upload.segment));

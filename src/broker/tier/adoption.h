@@ -35,8 +35,9 @@ class Adoption {
     only_history_too,  // INVALID_REQUEST: the bucket has several histories, and none is known to be this cluster's.
   };
   struct Found {
-    Segments complete;    // in the order of their uploads
-    Segments incomplete;  // They have a manifest, and lack another object.
+    Segments complete;                                // in the order of their uploads
+    Segments incomplete;                              // They have a manifest, and lack another object.
+    objects::StoreClient::Listing damaged_manifests;  // They can be of any history.
   };
   // The segments of one history of the partition. A few searches run at a time.
   void search(const Partition& partition, Accepted accepted, const io::Done<Found>& done);

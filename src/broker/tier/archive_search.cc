@@ -47,6 +47,21 @@ Recency latest_of(const Adoption::Segments& segments) {
   return latest;
 }
 
+// A manifest is written last, so its segment was complete. Without the catalog, only its key shows the segment.
+Result<void> check_damaged_manifests(const Partition& leader, const catalog::PartitionCatalog& known,
+                                     const objects::StoreClient::Listing& damaged, const Adoption::Segments& unknown) {
+  const auto start = last_unknown_upload(damaged, known);
+  if (!start) return {};
+  Adoption::Segments readable = unknown;
+  for (const auto& [key, segment] : known.finished()) readable.push_back(*segment);
+  const int64_t end = std::max(leader.log()->log_end_offset(), latest_of(readable).second);
+  if (*start < end || (end > 0 && leader.config().unclean_leader_election_enable)) return {};
+  return fail(ErrorCode::OFFSET_NOT_AVAILABLE,
+              "the manifest of the segment at offset {} is damaged. Restore it, or give up that segment by moving its "
+              "objects out of the partition's folder",
+              *start);
+}
+
 // The leader would give out the offsets of the latest upload again, and nobody has decided so.
 bool would_abandon_upload(const Partition& leader, const objects::FoundPartition& usable, Recency latest_upload) {
   const log::Log& log = *leader.log();
@@ -86,19 +101,24 @@ void ArchiveSearch::find_segments(Partition& leader, const io::Done<Segments>& d
 
 void ArchiveSearch::list_unknown_segments(const Partition& leader, bool has_other_history,
                                           const io::Done<Segments>& done) {
-  const auto on_searched = [=, this, id = leader.id()](Result<Adoption::Found> found) {
+  const auto on_searched = [=, this](const Partition& same, Result<Adoption::Found> found) {
     if (!found) return done(unexpected(found.error()));
+    const catalog::PartitionCatalog& known = services_.segments_of(same.id());
     // A manifest is written last, so the other objects have existed, and may return.
     Segments all = std::move(found->complete);
     std::ranges::move(found->incomplete, std::back_inserter(all));
-    std::erase_if(all, [&](const auto& one) { return services_.segments_of(id).find(one.id) != nullptr; });
-    done(std::move(all));
+    std::erase_if(all, [&](const auto& one) { return known.find(one.id) != nullptr; });
+    const auto checked = check_damaged_manifests(same, known, found->damaged_manifests, all);
+    if (checked) return done(std::move(all));
+    services_.metrics.add(same.topic(), Count::bad_segments);
+    done(unexpected(checked.error()));
   };
   const auto on_listed = [=, this](const Partition& same, const Result<objects::StoreClient::Listing>& listing) {
     if (listing && !last_unknown_upload(*listing, services_.segments_of(same.id()))) return done(Segments());
     // The uploads that a return to a backup has abandoned can have this log's epochs, and other records.
     const auto accepted = has_other_history ? Adoption::Accepted::own_lineage : Adoption::Accepted::only_history_too;
-    if (listing) return adoption_.search(same, accepted, on_searched);
+    if (listing)
+      return adoption_.search(same, accepted, services_.scope_of(same).bind(on_searched, fail_as_reopened(done)));
     // A policy without s3:ListBucket must not stop the partition.
     adoption_.confirm_denial(listing.error(), [=, name = same.name()](const Result<void>& is_denied) {
       if (!is_denied) return done(unexpected(listing.error()));

@@ -7,6 +7,7 @@
 //   find_prefix:    the last usable segment -> verify the copies of the local records
 //
 // OPERATION_NOT_ATTEMPTED: the log was opened again meanwhile. Any other error names what the leader must wait for.
+// OFFSET_NOT_AVAILABLE of find_segments also shows that the bucket has a segment behind the log.
 //
 // Owner: EmptyLeaders. Reactor 0.
 

@@ -100,6 +100,7 @@ void EmptyLeaders::begin_search(Partition& leader, Wait& wait) {
     return segment.end_offset > log_end;
   };
   archive_.find_segments(leader, [=, this, scope = services_.scope_of(leader)](Result<Adoption::Segments> all) {
+    if (!all && all.error().code == ErrorCode::OFFSET_NOT_AVAILABLE) require_archive(scope.id());
     if (!all) return end(unexpected(all.error()));
     if (std::ranges::none_of(*all, is_later)) return end(log::RemotePrefix());
     require_archive(scope.id());

@@ -62,16 +62,16 @@ class LineageSearch : public std::enable_shared_from_this<LineageSearch> {
 
  private:
   void read_manifest(const std::string& stem, const ListedSizes& sizes) {
-    if (sizes.manifest.value_or(0) == 0)
-      return reject(stem,
-                    {ErrorCode::CORRUPT_MESSAGE, "it has no manifest, as after an unfinished upload or deletion"});
+    const Error absent{ErrorCode::CORRUPT_MESSAGE, "it has no manifest, as after an unfinished upload or deletion"};
+    if (!sizes.manifest) return reject(stem, absent);
+    if (*sizes.manifest == 0) return reject_manifest(stem, absent);
     ++in_flight_;
     client_.download<Manifest>(
         stem + std::string(manifest_suffix), {0, max_manifest_bytes},
         [stem, settings = client_.settings()](BytesView text) { return decode_listed_manifest(stem, text, *settings); },
         [self = shared_from_this(), stem, sizes](const Result<Manifest>& manifest) {
           --self->in_flight_;
-          manifest ? self->add(stem, sizes, *manifest) : self->reject(stem, manifest.error());
+          manifest ? self->add(stem, sizes, *manifest) : self->reject_manifest(stem, manifest.error());
           self->read_manifests();
         });
   }
@@ -83,6 +83,11 @@ class LineageSearch : public std::enable_shared_from_this<LineageSearch> {
     (has_log && has_indexes ? complete_ : found_.incomplete).push_back({*manifest.segment, manifest.lineage});
     if (!has_log) reject(stem, {ErrorCode::CORRUPT_MESSAGE, "its .log object is missing or has a wrong size"});
     else if (!has_indexes) reject(stem, {ErrorCode::CORRUPT_MESSAGE, "its .indexes object is missing or too short"});
+  }
+
+  void reject_manifest(const std::string& stem, const Error& error) {
+    found_.damaged_manifests.push_back({.key = stem + std::string(manifest_suffix)});
+    reject(stem, error);
   }
 
   void reject(const std::string& stem, const Error& error) {

@@ -20,6 +20,7 @@ struct FoundLineages {
   std::vector<Lineage> lineages;            // The last one has the latest upload.
   int32_t highest_epoch = 0;                // It includes the segments that are left out.
   std::vector<UploadedSegment> incomplete;  // These are left out, but have a manifest.
+  StoreClient::Listing damaged_manifests;   // Only the key tells which offsets such a segment has.
   std::vector<std::string> left_out;
 };
 
