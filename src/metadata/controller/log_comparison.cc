@@ -18,11 +18,12 @@ class LogComparison {
   using Action = Verdict::Action;
   using enum State;
 
-  explicit LogComparison(const Comparison& input) : input_(input) {
+  enum class Ranked : uint8_t { all, electable };
+
+  LogComparison(const Comparison& input, Ranked ranked) : input_(input) {
     for (const Candidate& candidate : input.candidates) {
       if (candidate.id == input.last_leader) last_leader_ = &candidate;
-      // A log that cannot win must not reorder those that can.
-      if (input.mode != RecoveryMode::safe && !candidate.is_electable) continue;
+      if (ranked == Ranked::electable && !candidate.is_electable) continue;
       if (candidate.state == reported) highest_epoch_ = std::max(highest_epoch_, candidate.log.end.last_epoch);
       if (is_emptied_in_previous_epoch(candidate)) highest_epoch_ = std::max(highest_epoch_, input.leader_epoch - 1);
     }
@@ -75,8 +76,10 @@ class LogComparison {
     if (const Candidate* late = first({pending})) return {Action::wait_until_timeout, late->id};
     if (best->state == silent) return {Action::elect, best->id};  // as Apache Kafka does
     if (const Candidate* away = first({absent})) return {Action::wait_until_timeout, away->id};
-    const Candidate* best_of_all = best_of([](const Candidate& /*each*/) { return true; });
-    return {best_of_all == best ? Action::elect : Action::wait_until_timeout, best_of_all->id};
+    const LogComparison of_all(input_, Ranked::all);
+    const Candidate* best_of_all = of_all.best_of([](const Candidate& /*each*/) { return true; });
+    if (!best_of_all->is_electable) return {Action::wait_until_timeout, best_of_all->id};
+    return {Action::elect, best->id};
   }
 
   bool has_records(const Candidate& candidate) const {
@@ -181,6 +184,10 @@ class LogComparison {
 
 }  // namespace
 
-Verdict compare_logs(const Comparison& comparison) { return LogComparison(comparison).decide(); }
+Verdict compare_logs(const Comparison& comparison) {
+  // An unclean election does not wait long for a fenced log, so that log must not reorder those that can win.
+  using enum LogComparison::Ranked;
+  return LogComparison(comparison, comparison.mode == RecoveryMode::safe ? all : electable).decide();
+}
 
 }  // namespace castellan::controller

@@ -135,6 +135,7 @@ const Case cases[] = {
   {"for five seconds",                   unclean, {log(4, 80), log(4, 90), absent},         3, 5, elect(2)},
   {"a better log is awaited",            unclean, {log(4, 80), fenced(log(4, 90))},         2, 4, timed(2)},
   {"for five seconds too",               unclean, {log(4, 80), fenced(log(4, 90))},         2, 5, elect(1)},
+  {"so is an emptied one",               unclean, {fenced(emptied(9, 85)), log(4, 88)},     1, 4, timed(1)},
   {"a new disk waits longer",            unclean, {absent, replaced},                       2, 29, timed(1)},
   {"but wins at last",                   unclean, {absent, replaced},                       2, 30, elect(2)},
   {"silent brokers do not wait",         unclean, {absent, silent, silent},                 none, 0, elect(2)},
