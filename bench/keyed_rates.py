@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -26,8 +26,8 @@ Series = dict[str, Any]  # "points", "highest_rate", and "error" if a load has f
 
 SECONDS = float(os.environ.get("BENCH_SECONDS", "10"))
 WARM_UP_SECONDS = SECONDS / 5  # before each rate
-WARM_UP_ROUND_SECONDS = 2 * SECONDS  # of a new cluster
-MAX_WARM_UP_SECONDS = max(30 * SECONDS, 20)
+WARM_UP_ROUND_SECONDS = 2 * SECONDS  # before each row
+MAX_WARM_UP_SECONDS = 60 * SECONDS
 WARM_COMPILER_CORES = 0.1
 FIRST_WARM_UP_RATE = 2000
 LOW_RATE = 500  # The tables compare the servers at this rate.
@@ -40,6 +40,7 @@ PROPERTIES = {
 DISK_LAYOUTS = ("replicas", "journal")
 TIMES_THE_OTHER = {"kafka": 5, "baseline": 0.9}[OTHER]
 SHARE_OF_DISK = 0.9
+UNKNOWN_TOPIC_OR_PARTITION = 3
 DEBIAN_PYTHON = Path("/usr/bin/python3")  # python3-matplotlib installs for this one
 
 
@@ -63,20 +64,30 @@ def compiler_seconds(cluster: Cluster) -> float:
 
 
 class Servers:
-    """Runs loads on one cluster. It replaces the topic when that is large, so that the disk does not fill up."""
+    """Runs loads on one cluster. It replaces the topic for each row, and before the topic fills the disk."""
 
     def __init__(self, cluster: Cluster, row: Row) -> None:
         self.cluster, self.row = cluster, row
         self.topics = 0
-        self.create_topic()
 
-    def create_topic(self) -> None:
+    def search(self, row: Row, points: list[Point]) -> None:
+        self.row = row
+        self.replace_topic()
+        self.warm_up()
+        search(self.measure, points)
+
+    def replace_topic(self) -> None:
+        if self.topics:
+            self.delete_topic()
         self.topics += 1
-        self.topic, self.records = f"load{self.topics}", 0
+        self.topic: str = f"load{self.topics}"
+        self.records = 0
         create_topic(self.cluster, self.row, self.topic)
 
     def delete_topic(self) -> None:
-        self.cluster.ask(lambda connection: connection.delete_topic(self.topic) == 0, what=f"{self.topic} is deleted")
+        # A request that has timed out may have deleted the topic.
+        done = (0, UNKNOWN_TOPIC_OR_PARTITION)
+        self.cluster.ask(lambda node: node.delete_topic(self.topic) in done, 300, f"{self.topic} is deleted")
         wait_until(
             lambda: not any(any(node.folder.glob(f"*/{self.topic}-*")) for node in self.cluster.nodes),
             300,
@@ -86,8 +97,7 @@ class Servers:
 
     def load(self, rate: int, seconds: float, warm_up_seconds: float) -> Point:
         if self.records > MAX_TOPIC_RECORDS:
-            self.delete_topic()
-            self.create_topic()
+            self.replace_topic()
         options = {"rate": rate, "seconds": seconds, "warm_up_seconds": warm_up_seconds}
         with prepared_load(self.cluster, self.row, self.topic, "rate", **options) as load:
             os.sync()  # The write-back of the last load must not delay this one.
@@ -137,23 +147,34 @@ def measure_disk(row: Row, layout: str, rate: int) -> Point:
     return point
 
 
-def measure_series(row: Row, name: str) -> Series:
-    """`name` is a kind of server or a disk layout. A failed load ends the series, but not the other series."""
+def measure_series(row: Row, name: str, run: Callable[[list[Point]], None]) -> Series:
+    """`name` is a kind of server or a disk layout, and `run` adds its points. A failed load ends only this series."""
+    print(f"\n{row.name}: {row.title}. Records per second, milliseconds and cores")
+    columns = ("offered", "achieved", "p50", "p99", "servers", "generator", "idle")
+    print(" " * 12 + "".join(f"{column:>10}" for column in columns), flush=True)
     points: list[Point] = []
     series: Series = {}
     try:
-        if name in DISK_LAYOUTS:
-            search(partial(measure_disk, row, name), points)
-        else:
-            with cluster_for(row, name, PROPERTIES) as cluster:
-                servers = Servers(cluster, row)
-                servers.warm_up()
-                search(servers.measure, points)
+        run(points)
     except LoadError as error:
         series["error"] = str(error)
         print(f"  {name:10}FAILED: {error}", flush=True)
     points.sort(key=lambda point: point["offered"])
     return {**series, "highest_rate": highest_sustained(points), "points": points}
+
+
+def measure_all(rows: Sequence[Row]) -> Iterator[tuple[Row, str, Series]]:
+    """Rows with the same log directories share a cluster, because a JVM needs minutes to warm up."""
+    for directories in sorted({row.directories for row in rows}):
+        sharing = [row for row in rows if row.directories == directories]
+        for kind in KINDS:
+            with cluster_for(sharing[0], kind, PROPERTIES) as cluster:
+                servers = Servers(cluster, sharing[0])
+                for row in sharing:
+                    yield row, kind, measure_series(row, kind, partial(servers.search, row))
+    for row in rows:
+        for layout in DISK_LAYOUTS if row.is_synced else ():
+            yield row, layout, measure_series(row, layout, partial(search, partial(measure_disk, row, layout)))
 
 
 def print_highest(name: str, series: Series) -> None:
@@ -202,22 +223,20 @@ def meets_target(all_series: dict[str, Series]) -> bool:
 
 def measure_rates(rows: Sequence[Row]) -> bool:
     """Returns whether each row has met its target without an error."""
-    results: dict[str, Any] = {"p99_limit_ms": P99_LIMIT_MS, "seconds": SECONDS, "rows": {}}
+    measured: dict[str, Any] = {row.name: {"title": row.title, "series": {}} for row in rows}
     data, plot = RESULTS / "keyed.json", RESULTS / "keyed.svg"
     RESULTS.mkdir(parents=True, exist_ok=True)
+    for row, name, series in measure_all(rows):
+        measured[row.name]["series"][name] = series
+        data.write_text(json.dumps({"p99_limit_ms": P99_LIMIT_MS, "seconds": SECONDS, "rows": measured}, indent=1))
     is_good = True
     for row in rows:
-        print(f"\n{row.name}: {row.title}. Records per second, milliseconds and cores")
-        columns = ("offered", "achieved", "p50", "p99", "servers", "generator", "idle")
-        print(" " * 12 + "".join(f"{column:>10}" for column in columns), flush=True)
-        all_series = {name: measure_series(row, name) for name in (*KINDS, *(DISK_LAYOUTS if row.is_synced else ()))}
-        print(f"The highest rate with a p99 below {P99_LIMIT_MS} ms")
+        all_series = measured[row.name]["series"]
+        print(f"\n{row.name}: the highest rate with a p99 below {P99_LIMIT_MS} ms")
         for name, series in all_series.items():
             print_highest(name, series)
         is_good &= meets_target(all_series) and not any("error" in series for series in all_series.values())
         store_results(row, all_series)
-        results["rows"][row.name] = {"title": row.title, "series": all_series}
-        data.write_text(json.dumps(results, indent=1))
     python = DEBIAN_PYTHON if DEBIAN_PYTHON.exists() else Path(sys.executable)
     is_plotted = subprocess.run([python, ROOT / "bench" / "keyed_plot.py", data, plot]).returncode == 0
     print(f"\nThe results are in {data}" + (f", and the plot is {plot}" if is_plotted else ""))
