@@ -76,6 +76,7 @@ Result<void> Segment::check_size() {
 
 void Segment::let_go() {
   file_.reset();
+  unread_transaction_index_.reset();
   offset_index_.file().let_go();
   time_index_.file().let_go();
 }
@@ -223,9 +224,12 @@ Result<void> Segment::postpone_aborted(Result<void> written) {
 }
 
 Result<const std::vector<AbortedTransaction>*> Segment::aborted() {
-  if (!aborted_) {
-    TRY(aborted_, TransactionIndex::read(files_, path_of(transaction_index_suffix)));
-  }
+  if (aborted_) return &*aborted_;
+  auto file = std::move(unread_transaction_index_);
+  auto entries = TransactionIndex::read(files_, path_of(transaction_index_suffix), file);
+  if (!entries && (io::is_shortage(entries.error()) || entries.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED))
+    unread_transaction_index_ = std::move(file);
+  TRY(aborted_, std::move(entries));
   return &*aborted_;
 }
 

@@ -173,6 +173,7 @@ class Segment {
   bool aborted_unwritten_ = false;
   int64_t bytes_since_index_entry_ = 0;
   std::optional<std::vector<AbortedTransaction>> aborted_;
+  std::shared_ptr<io::File> unread_transaction_index_;  // A late disk would defer a second open too.
   TimeIndex::Entry largest_;
   bool largest_known_ = false;
   std::optional<int64_t> first_timestamp_;

@@ -64,6 +64,7 @@ void SegmentSet::prepare_append() const {
     // An open file takes memory, and most appends use neither of these.
     segment.offset_index().file().close();
     segment.time_index().file().close();
+    TRY_VOID(segment.aborted());  // A roll and a marker need them.
     return {};
   }();
   // Any other error is the next append's.

@@ -20,17 +20,26 @@ void encode(uint8_t* to, const AbortedTransaction& entry) {
 
 }  // namespace
 
-Result<std::vector<AbortedTransaction>> TransactionIndex::read(const io::FileSystem& files, const std::string& path) {
-  const auto bytes = files.read_file(path, uint64_t{1} << 30);
-  if (!bytes) {
-    if (io::is_not_found(bytes.error())) return std::vector<AbortedTransaction>{};
-    return unexpected(bytes.error());
+Result<std::vector<AbortedTransaction>> TransactionIndex::read(io::FileSystem& files, const std::string& path) {
+  std::shared_ptr<io::File> file;
+  return read(files, path, file);
+}
+
+Result<std::vector<AbortedTransaction>> TransactionIndex::read(io::FileSystem& files, const std::string& path, std::shared_ptr<io::File>& file) {
+  if (!file) {
+    auto opened = files.open(path, io::OpenMode::read_only);
+    if (!opened && io::is_not_found(opened.error())) return std::vector<AbortedTransaction>{};
+    TRY(file, std::move(opened));
   }
-  if (bytes->size() % aborted_transaction_size != 0)
-    return fail(ErrorCode::CORRUPT_MESSAGE, "{} has {} bytes, which is no multiple of {}", path, bytes->size(), aborted_transaction_size);
+  TRY(const uint64_t size, file->size());
+  if (size > uint64_t{1} << 30) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} has {} bytes, more than the 1 GiB that such a file may have", path, size);
+  Bytes bytes(size);
+  TRY(const size_t count, file->read_at(0, bytes));
+  if (count % aborted_transaction_size != 0)
+    return fail(ErrorCode::CORRUPT_MESSAGE, "{} has {} bytes, which is no multiple of {}", path, count, aborted_transaction_size);
   std::vector<AbortedTransaction> entries;
-  for (size_t at = 0; at < bytes->size(); at += aborted_transaction_size) {
-    const uint8_t* from = bytes->data() + at;
+  for (size_t at = 0; at < count; at += aborted_transaction_size) {
+    const uint8_t* from = bytes.data() + at;
     const int16_t version = load_big_endian<int16_t>(from);
     const AbortedTransaction entry{load_big_endian<int64_t>(from + 2), load_big_endian<int64_t>(from + 10), load_big_endian<int64_t>(from + 18),
                                    load_big_endian<int64_t>(from + 26)};

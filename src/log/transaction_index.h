@@ -24,7 +24,9 @@ inline constexpr size_t aborted_transaction_size = 34;
 class TransactionIndex {
  public:
   // All entries; an absent file has none. A size or version that cannot be is CORRUPT_MESSAGE.
-  static Result<std::vector<AbortedTransaction>> read(const io::FileSystem& files, const std::string& path);
+  static Result<std::vector<AbortedTransaction>> read(io::FileSystem& files, const std::string& path);
+  // It opens `file` only if that is null, so a retry can use the file of the first attempt.
+  static Result<std::vector<AbortedTransaction>> read(io::FileSystem& files, const std::string& path, std::shared_ptr<io::File>& file);
   // Of the file that has these entries. Without entries it is 0.
   static uint32_t checksum(std::span<const AbortedTransaction> entries);
   static Result<void> append(io::FileSystem& files, const std::string& path, const AbortedTransaction& entry);
