@@ -67,13 +67,14 @@ void ChangeQueue::wait_until(Lock& lock, uint64_t number, MonotonicTime deadline
   runner_->wait(lock, deadline, has_ended);
 }
 
-// Each change that gets done has the usual wait, so a large group on a healthy disk is not late.
+// Each change that gets done has the usual wait, so a large group on a healthy disk is not late. Their sum is limited,
+// because a disk can become slow after its group was formed.
 void ChangeQueue::wait_briefly(Lock& lock, uint64_t number) {
   const MonotonicTime begun = runner_->now();
   const uint64_t done_before = last_done_;
   const auto usual_end = [&] {
     const auto begun_changes = static_cast<int64_t>(std::min(last_done_ + 1, number) - done_before);
-    return begun + limits_.usual_wait * std::max<int64_t>(begun_changes, 1);
+    return begun + std::max(limits_.usual_wait, std::min(limits_.usual_wait * begun_changes, limits_.wait_budget));
   };
   wait_budget_ =
       std::min(limits_.wait_budget, wait_budget_ + (begun - std::exchange(wait_budget_counted_at_, begun)) / 10);
@@ -111,8 +112,11 @@ ChangeRunner::Progress ChangeQueue::run_next(Lock& lock) {
   auto entry = entries_.front();
   const Change& change = *entry->change;
   lock.unlock();
+  const MonotonicTime begun = runner_->now();
   auto result = change.run(change);
+  const Duration took = std::min(runner_->now() - begun, limits_.usual_wait);
   lock.lock();
+  if (change.kind == Change::Kind::write) time_per_write_ += (took - time_per_write_) / 8;
   if (!result && entry->is_deferred) {
     if (is_no_space(result.error()) && release_spare(lock)) return made;
     const MonotonicTime now = runner_->now();

@@ -144,6 +144,7 @@ class ChangeQueue {
   std::optional<Error> failure_;
   Duration wait_budget_;
   MonotonicTime wait_budget_counted_at_;
+  Duration time_per_write_{};  // a moving average, which sets the size of a group
   bool has_space_for_groups_ = false;
   std::atomic<bool> has_spare_ = false;
   MonotonicTime space_check_due_;

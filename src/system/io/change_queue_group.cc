@@ -24,7 +24,9 @@ std::optional<uint64_t> ChangeQueue::add_to_group(Change& write) {
   std::unique_lock lock(mutex_);
   check_space_for_groups(lock);
   const bool has_space = has_space_for_groups_ && has_spare_ && space_needed_with(write) <= limits_.group_bytes;
-  if (!has_space || is_behind_ || failure_ || !start_thread(lock)) return std::nullopt;
+  // The loop serves no other directory while it waits for the group.
+  const bool has_time = time_per_write_ * (std::ssize(entries_) + 1) <= limits_.usual_wait;
+  if (!has_space || !has_time || is_behind_ || failure_ || !start_thread(lock)) return std::nullopt;
   const auto entry = push(std::move(write));
   entry->is_deferred = entry->is_grouped = true;
   last_grouped_ = entry->number;

@@ -155,18 +155,40 @@ TEST_F(GroupedWritesTest, a_shutdown_does_not_wait_for_space) {
   EXPECT_FALSE(a_->sync());
 }
 
-TEST_F(GroupedWritesTest, a_group_is_late_only_if_its_single_writes_are) {
-  const auto is_in_time = [this](std::chrono::milliseconds per_write) {
-    disk->fail_when([this, per_write](MemoryFileSystem::Operation operation, const std::string& /*path*/) {
-      if (operation == MemoryFileSystem::Operation::write) now = now + per_write;
-      return std::optional<int>();
-    });
-    uint64_t last = 0;
-    for (int write = 0; write < 12; ++write) last = append_grouped(*a_, "1");
-    return files.finish_group("/a", last);
-  };
-  for (int group = 0; group < 10; ++group) ASSERT_TRUE(is_in_time(std::chrono::milliseconds(4)));
-  EXPECT_FALSE(is_in_time(std::chrono::milliseconds(50)));
+TEST_F(GroupedWritesTest, a_slow_disk_gets_groups_that_fit_the_usual_wait_and_is_not_late) {
+  delay_writes(std::chrono::milliseconds(1));
+  for (int group = 0; group < 10; ++group) {
+    int size = 0;
+    while (size < 12 && append(*a_, "1").value()) ++size;
+    files.finish_groups();
+    if (group > 2) {
+      EXPECT_EQ(size, 5) << group;
+    }
+  }
+  EXPECT_EQ(behind_, "");
+  delay_writes({});
+  for (int write = 0; write < 30; ++write, files.finish_groups()) ASSERT_TRUE(append(*a_, "1"));
+  for (int write = 0; write < 12; ++write) EXPECT_TRUE(append(*a_, "1").value());
+}
+
+TEST_F(GroupedWritesTest, a_group_is_late_if_its_single_writes_are) {
+  uint64_t last = 0;
+  for (int write = 0; write < 12; ++write) last = append_grouped(*a_, "1");
+  delay_writes(std::chrono::milliseconds(50));
+  EXPECT_FALSE(files.finish_group("/a", last));
+}
+
+TEST(GroupedWrites, the_wait_is_limited_if_the_disk_becomes_slow_under_a_large_group) {
+  TestWriteBehind test({"/a", "/b"});
+  test.files.start({.on_shortage = [](const auto&...) {}, .on_behind = [](const auto&...) {}});
+  ASSERT_TRUE(test.disk->make_directories("/a"));
+  const auto file = test.files.open("/a/0.log", OpenMode::create).value();
+  GroupedWrites writes;  // NOLINT(misc-const-correctness): The writes change it.
+  for (uint64_t position = 0; position < 200; ++position) ASSERT_TRUE(file->write_at(position, as_bytes("1")));
+  test.delay_writes(std::chrono::milliseconds(4));
+  const MonotonicTime begun = test.now;
+  EXPECT_FALSE(test.files.finish_group("/a", writes.last().value()));
+  EXPECT_LE(test.now - begun, std::chrono::milliseconds(210));
 }
 
 TEST_F(GroupedWritesTest, under_a_quota_a_write_gets_its_own_error_and_deletions_continue) {

@@ -35,6 +35,13 @@ class TestWriteBehind {
     });
   }
 
+  void delay_writes(Duration time) {
+    disk->fail_when([this, time](MemoryFileSystem::Operation operation, const std::string& /*path*/) {
+      if (operation == MemoryFileSystem::Operation::write) now = now + time;
+      return std::optional<int>();
+    });
+  }
+
   std::string late_directory;  // Its changes run only for a caller that waits without a deadline.
   int waits = 0;               // Each would change thread twice.
   MonotonicTime now;
