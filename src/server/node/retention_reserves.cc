@@ -5,7 +5,7 @@
 
 #include "log/leader_epochs.h"
 #include "log/segment.h"
-#include "remote/catalog/events.h"
+#include "replica/manager/topic_names.h"
 #include "system/io/paths.h"
 
 namespace castellan::node {
@@ -30,7 +30,7 @@ RetentionReserves::RetentionReserves(io::FileSystem& below, const config::Server
   directories_ = config.log_dirs;
   const auto may_use = [this](const std::string& path) {
     // No deletion is due until the catalog is read, and its leader must first flush its new epoch.
-    if (path.contains(fmt::format("/{}-", catalog::metadata_topic))) return true;
+    if (path.contains(fmt::format("/{}-", store::remote_log_metadata_topic))) return true;
     const std::scoped_lock lock(mutex_);
     return due_folders_.contains(io::parent(path));
   };
