@@ -3,27 +3,31 @@
 
 #include "metadata/balance/model_file.h"
 
-#include <nlohmann/json.hpp>
 #include <unordered_map>
+
+#include "metadata/balance/json_events.h"
 
 namespace castellan::balance {
 
 namespace {
 
 constexpr size_t usual_replicas = 4;
+constexpr size_t usual_entry_bytes = 80;
 // The sums of sizes and rates must fit into 63 bits.
 constexpr int64_t max_total = int64_t{1} << 62;
 
-// The handler of nlohmann's SAX parser. Depth 1 is the document, 2 a list, 3 an entry, and 4 a list of broker ids.
-class ModelReader {
+// Depth 1 is the document, 2 a list, 3 an entry, and 4 a list of broker ids.
+class ModelReader final : public JsonEvents {
  public:
   Model model;
   std::string error;
   bool has_brokers = false;
   bool has_partitions = false;
 
-  bool null() { return member_ == Member::rack || (member_ >= Member::capacity && member_ != Member::other) || skip(); }
-  bool boolean(bool value) {
+  bool null() override {
+    return member_ == Member::rack || (member_ >= Member::capacity && member_ != Member::other) || skip();
+  }
+  bool boolean(bool value) override {
     bool* field = member_ == Member::fenced       ? &broker_.fenced
                   : member_ == Member::cordoned   ? &broker_.cordoned
                   : member_ == Member::dead       ? &broker_.dead
@@ -33,10 +37,7 @@ class ModelReader {
     if (field) *field = value;
     return field || skip();
   }
-  bool number_unsigned(uint64_t value) {
-    return number_integer(static_cast<int64_t>(std::min<uint64_t>(value, INT64_MAX)));
-  }
-  bool number_integer(int64_t value) {
+  bool number_integer(int64_t value) override {
     if (member_ == Member::other) return skip();
     const bool is_long = member_ == Member::rate || (member_ >= Member::bytes && member_ <= Member::largest);
     if (value < (member_ == Member::leader || member_ == Member::largest ? -1 : 0) || (!is_long && value > INT32_MAX))
@@ -61,19 +62,18 @@ class ModelReader {
     }
     return true;
   }
-  bool number_float(double value, const std::string& /*text*/) {
+  bool number_float(double value) override {
     if (member_ != Member::rate) return skip();
     return number_integer(static_cast<int64_t>(std::clamp(value, -1.0, static_cast<double>(max_total))));
   }
-  bool string(std::string& value) {
+  bool string(std::string_view value) override {
     if (member_ == Member::rack) broker_.rack = value;
     else if (member_ == Member::topic) topic_ = value;
     else return skip();
     return true;
   }
-  static bool binary(nlohmann::json::binary_t& /*value*/) { return false; }
 
-  bool start_object(size_t /*size*/) {
+  bool start_object() override {
     if (depth_ == 1) list_ = List::other;
     if (++depth_ != 3) return member_ == Member::other || wrong_type();
     broker_ = {.id = -1};
@@ -86,22 +86,21 @@ class ModelReader {
     min_isr_ = 1;
     return true;
   }
-  bool key(std::string& name) {
+  bool key(std::string_view name) override {
     if (depth_ == 1) {
       list_ = name == "brokers" ? List::brokers : name == "partitions" ? List::partitions : List::other;
     } else if (depth_ == 3 && list_ != List::other) {
-      member_ = member_named(name);
-      key_ = name;
+      std::tie(key_, member_) = member_named(name);
       has_isr_ |= member_ == Member::isr;
     }
     return true;
   }
-  bool end_object() {
+  bool end_object() override {
     if (depth_-- != 3) return true;
     member_ = Member::other;
     return list_ == List::other || (list_ == List::brokers ? add_broker() : add_partition());
   }
-  bool start_array(size_t /*size*/) {
+  bool start_array() override {
     if (depth_ == 1) {
       has_brokers |= list_ == List::brokers;
       has_partitions |= list_ == List::partitions;
@@ -110,11 +109,7 @@ class ModelReader {
     ++depth_;
     return is_valid;
   }
-  bool end_array() { return --depth_ >= 0; }
-  bool parse_error(size_t position, const std::string& /*token*/, const nlohmann::json::exception& /*error*/) {
-    error = fmt::format("the text is no valid JSON at byte {}", position);
-    return false;
-  }
+  bool end_array() override { return --depth_ >= 0; }
 
  private:
   enum class List : uint8_t { brokers, partitions, other };
@@ -141,9 +136,10 @@ class ModelReader {
     other
   };
 
-  Member member_named(std::string_view name) const {
+  using Row = std::pair<std::string_view, Member>;
+
+  Row member_named(std::string_view name) const {
     using enum Member;
-    using Row = std::pair<std::string_view, Member>;
     static constexpr Row of_broker[] = {{"id", id},
                                         {"rack", rack},
                                         {"fenced", fenced},
@@ -158,7 +154,7 @@ class ModelReader {
                                            {"min_isr", min_isr}, {"moving", moving},       {"bytes_per_second", rate}};
     const auto rows = list_ == List::brokers ? std::span<const Row>(of_broker) : std::span<const Row>(of_partition);
     const auto found = std::ranges::find(rows, name, &Row::first);
-    return found == rows.end() ? other : found->second;
+    return found == rows.end() ? Row{"", other} : *found;
   }
 
   // A value that no member takes is valid only inside an unknown member.
@@ -204,7 +200,7 @@ class ModelReader {
   int depth_ = 0;
   List list_ = List::other;
   Member member_ = Member::other;
-  std::string key_;
+  std::string_view key_;
   Broker broker_;
   Partition partition_;
   std::string topic_;
@@ -219,7 +215,9 @@ class ModelReader {
 
 Result<Model> parse_model(std::string_view json) {
   ModelReader reader;
-  if (!nlohmann::json::sax_parse(json, &reader)) return fail(ErrorCode::INVALID_REQUEST, "{}", reader.error);
+  reader.model.partitions.reserve(json.size() / usual_entry_bytes);
+  if (const auto parsed = parse_json(json, reader); !parsed)
+    return fail(ErrorCode::INVALID_REQUEST, "{}", reader.error.empty() ? parsed.error().message : reader.error);
   if (!reader.has_brokers || !reader.has_partitions)
     return fail(ErrorCode::INVALID_REQUEST, R"(it needs the lists "brokers" and "partitions")");
   Model& model = reader.model;

@@ -37,7 +37,19 @@ TEST(ModelFile, reads_all_members_and_skips_unknown_ones) {
   EXPECT_EQ(model->partitions[1].isr, BrokerIds{2});
 }
 
+TEST(ModelFile, reads_a_byte_order_mark_and_escapes) {
+  const auto model = parse_model(
+      "\xef\xbb\xbf"
+      R"({"brokers": [{"id": 1, "r\u0061ck": "a\/b"}, {"id": 2, "rack": "c"}],)"
+      "\r\n\"partitions\": []}\r\n");
+  ASSERT_TRUE(model) << model.error().message;
+  EXPECT_EQ(model->brokers.at(0).rack + model->brokers.at(1).rack, "a/bc");
+}
+
 TEST(ModelFile, names_what_is_wrong_with_the_document) {
+  EXPECT_EQ(error_of(""), "the text is no valid JSON at byte 1");
+  EXPECT_EQ(error_of("{} x"), "the text is no valid JSON at byte 4");
+  EXPECT_EQ(error_of(std::string(1'000'000, '[')), "the text is nested more than 1000 levels deep");
   EXPECT_EQ(error_of(R"({"brokers": [)"), "the text is no valid JSON at byte 14");
   for (const char* json : {"[]", "7", R"({"brokers": []})", R"({"brokers": 1, "partitions": {}})"})
     EXPECT_EQ(error_of(json), R"(it needs the lists "brokers" and "partitions")") << json;
