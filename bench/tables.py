@@ -70,7 +70,7 @@ class Results:
 
     def text(self, name: str) -> str:
         if name == "origin":
-            return "All results are from the `{preset}` build of commit {commit}, on {machine}.".format(**self.origin)
+            return "These results are from the `{preset}` build of commit {commit}, on {machine}.".format(**self.origin)
         if name == "headlines":
             return table("", [self.headline(*headline) for headline in HEADLINES])
         result = self.read(name)
