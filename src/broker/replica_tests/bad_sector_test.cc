@@ -74,6 +74,20 @@ TEST(BadSector, it_stays_if_the_minimum_isr_needs_it) {
   EXPECT_EQ(cluster.produce(1, "t", "v"), ErrorCode::NONE);
 }
 
+TEST(BadSector, it_does_not_leave_its_partition_to_a_silent_peer) {
+  for (const int node : {1, 2}) {
+    TwoDisks cluster;
+    cluster.cut_off(3 - node);
+    cluster.run_for(std::chrono::seconds(1));
+    cluster.fail_reads(node, EIO);
+    ASSERT_EQ(cluster.isr("t").size(), 2u) << node;
+    EXPECT_FALSE(cluster.has_resigned(node));
+    cluster.reconnect(3 - node);
+    cluster.run_for(std::chrono::minutes(6));
+    EXPECT_TRUE(cluster.has_resigned(node));
+  }
+}
+
 TEST(BadSector, it_keeps_leading_if_elections_may_be_unclean) {
   TwoDisks cluster;
   cluster.set_config("t", "unclean.leader.election.enable", "true");

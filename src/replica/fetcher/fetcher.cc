@@ -14,6 +14,7 @@
 #include "metadata/image/image.h"
 #include "replica/fetcher/metrics.h"
 #include "replica/manager/context.h"
+#include "replica/manager/lifecycle/resignations.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::fetcher {
@@ -289,6 +290,7 @@ void Fetcher::on_session_response(const Result<Response>& response, const EarlyA
     return session_only ? send() : on_no_response({error, std::string(error_name(error))});
   }
   failures_ = 0;
+  partitions_.resignations().on_leader_response(leader_);
   take(*response, [this](const TopicIdPartition& key) { return session_.asked(key); }, early);
   // Those that were asked for apart go on here.
   fresh_.merge(apart_);

@@ -15,6 +15,9 @@ namespace {
 
 constexpr std::chrono::milliseconds space_poll_interval{500};
 constexpr std::chrono::seconds hang_check_interval{1};
+constexpr std::chrono::milliseconds peer_poll_interval{100};
+// The next failed check of the segment waits again.
+constexpr std::chrono::seconds max_wait_for_peers{10};
 // A replica that has all records and has only resigned takes the leadership back long before this.
 constexpr std::chrono::seconds wait_for_complete_replica{10};
 // A follower that cannot be repaired for the moment is worth more in the ISR than outside.
@@ -62,8 +65,33 @@ bool Resignations::should_stay_out(const Partition& partition, int64_t unreadabl
 }
 
 void Resignations::on_segment_unreadable(Partition& partition, int64_t base_offset) {
-  unreadable_[partition.id()] = base_offset;
-  update(partition);
+  wait_for_peers(partition, base_offset, context_.now().monotonic);
+}
+
+void Resignations::on_leader_response(NodeId leader) { last_responses_[leader] = context_.clock.monotonic(); }
+
+// A follower hears only from its leader.
+bool Resignations::has_heard_from_peers(const Partition& partition, MonotonicTime since) const {
+  if (!partition.leads()) {
+    const auto response = last_responses_.find(partition.leader());
+    return response != last_responses_.end() && response->second > since;
+  }
+  return std::ranges::all_of(partition.metadata().isr(), [&](NodeId replica) {
+    const auto* follower = partition.state().follower(replica);
+    return replica == context_.node_id || (follower && partition.state().last_fetch(*follower).at > since);
+  });
+}
+
+// A broker that hangs stays in the ISR until it is fenced. The partition must not be left to such a broker.
+void Resignations::wait_for_peers(Partition& partition, int64_t unreadable_segment, MonotonicTime since) {
+  const MonotonicTime now = context_.now().monotonic;
+  if (unreadable_.contains(partition.id()) || has_heard_from_peers(partition, since)) {
+    unreadable_[partition.id()] = unreadable_segment;
+    update(partition);
+  } else if (now < since + max_wait_for_peers) {
+    const auto again = [=, this](Partition& same) { wait_for_peers(same, unreadable_segment, since); };
+    context_.deadlines.add(now + peer_poll_interval, bind_to_log(partitions_, partition, again));
+  }
 }
 
 void Resignations::on_segment_read(Partition& partition, int64_t base_offset) {

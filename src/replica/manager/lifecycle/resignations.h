@@ -34,10 +34,13 @@ class Resignations {
   // Lets the replica resign or rejoin, by its recorded health.
   void decide(Partition& partition);
   void on_caught_up(Partition& partition, bool has_appended);
-  // A background check could not read this segment. The replica resigns if its partition can spare it.
+  // A background check could not read this segment. The replica resigns if its partition can spare it, as soon as
+  // the replicas that stay in sync have shown that they are running.
   void on_segment_unreadable(Partition& partition, int64_t base_offset);
   // A background check has read this segment to its end.
   void on_segment_read(Partition& partition, int64_t base_offset);
+  // A fetcher has a response from that broker.
+  void on_leader_response(NodeId leader);
   // Watches the directory until its deferred changes are written. The heartbeats continue while a disk hangs.
   void on_directory_behind(const std::string& path);
 
@@ -52,6 +55,8 @@ class Resignations {
  private:
   partition::ReplicaView view_of(const Partition& partition) const;
   bool should_stay_out(const Partition& partition, int64_t unreadable_segment) const;
+  bool has_heard_from_peers(const Partition& partition, MonotonicTime since) const;
+  void wait_for_peers(Partition& partition, int64_t unreadable_segment, MonotonicTime since);
   void wait_for_space(Partition& partition);
   void offer_what_is_left(Partition& partition);
   void watch_slow_directory(const std::string& path);
@@ -64,6 +69,7 @@ class Resignations {
   // The replicas that stay out of the ISR because of an unreadable segment, with its base offset. One that its
   // partition needs leaves this map until its next failed check, so that two of them do not resign and rejoin in step.
   std::map<TopicIdPartition, int64_t> unreadable_;
+  std::map<NodeId, MonotonicTime> last_responses_;
 };
 
 }  // namespace castellan::store
