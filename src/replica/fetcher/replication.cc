@@ -20,8 +20,10 @@ Replication::Replication(store::Context& context, store::ReplicaManager& partiti
       as_leader_(context, Throttle::Side::leader),
       as_follower_(context, Throttle::Side::follower),
       isr_changes_(context, partitions, metrics_),
-      repairs_(context, partitions, leaders_) {
+      repairs_(context, partitions, leaders_),
+      prefixes_(context, partitions, leaders_) {
   repairs_.on_ended = [this](Partition& partition) { follow(partition); };
+  prefixes_.on_changed = repairs_.on_ended;
 }
 
 void Replication::on_flushed(Partition& partition) {
@@ -39,6 +41,7 @@ void Replication::start() { look_for_laggards(); }
 void Replication::stop() {
   stopped_ = true;
   repairs_.stop();
+  prefixes_.stop();
   for (auto& [leader, fetcher] : fetchers_) fetcher->stop();
 }
 
@@ -50,6 +53,7 @@ void Replication::on_new_leader(Partition& partition) {
   const TopicIdPartition id = partition.id();
   unfollow(id);
   repairs_.cancel(id);
+  prefixes_.cancel(id);
   if (stopped_ || partition.offline() || partition.leads() || partition.leader() == no_node) return;
   if (planted(Fault::replica_cut_to_high_watermark)) {
     // NOLINTNEXTLINE(bugprone-unused-return-value): a planted fault need not succeed
@@ -73,6 +77,7 @@ void Replication::follow(Partition& partition) {
   }
   const bool may_repair = !planted(Fault::repair_truncates_first) && !(planted(Fault::damaged_replica_leads) && in_isr);
   if (may_repair && !partition.offline() && repairs_.start(partition)) return unfollow(id);
+  if (!partition.offline() && prefixes_.start(partition)) return unfollow(id);
   if (partition.offline() || followed_.contains(id)) return;
   add_to_fetcher(partition);
 }
@@ -95,6 +100,7 @@ void Replication::add_to_fetcher(Partition& partition) {
 }
 
 void Replication::on_reconfigured(Partition& partition) {
+  if (partition.missing_prefix()) follow(partition);
   const auto followed = followed_.find(partition.id());
   if (stopped_ || followed == followed_.end() || followed->second == fetcher_for(partition)) return;
   unfollow(partition.id());
@@ -122,6 +128,7 @@ void Replication::on_settings_changed() {
 void Replication::on_removed(const TopicIdPartition& id) {
   isr_changes_.forget(id);
   repairs_.cancel(id);
+  prefixes_.cancel(id);
   unfollow(id);
 }
 

@@ -43,7 +43,8 @@ unsigned ReplicaManager::note_offsets(Partition& partition) {
   if (set(state.recovery_points, log->recovery_point())) changed |= Checkpoints::recovery_points;
   if (set(state.high_watermarks, log->high_watermark())) changed |= Checkpoints::high_watermarks;
   const bool starts_in_segment = log->segments().count() > 0 && log->log_start_offset() > log->segments().first_offset();
-  if (starts_in_segment || log->config().is_tiered ? set(state.log_starts, log->log_start_offset()) : state.log_starts.erase(name) > 0)
+  const bool needs_entry = starts_in_segment || log->config().is_tiered || partition.missing_prefix();
+  if (needs_entry ? set(state.log_starts, partition.log_start_to_store()) : state.log_starts.erase(name) > 0)
     changed |= Checkpoints::log_starts;
   partition.limit_stored_log_start(checkpoint_log_start(partition));
   return changed;

@@ -59,7 +59,7 @@ int64_t ReplicaManager::checkpoint_log_start(const Partition& partition) {
 void ReplicaManager::store_log_start(Partition& partition, Checkpoints::Stored stored, Checkpoints::Wait wait) {
   check_claimed(partition);
   auto& directory = *directories().by_path(partition.directory());
-  directory.state->log_starts[partition.topic_partition()] = partition.log()->log_start_offset();
+  directory.state->log_starts[partition.topic_partition()] = partition.log_start_to_store();
   const auto then = [this, id = partition.log_id(), stored = std::move(stored)](const Result<void>& result) {
     if (auto* same = result ? still_with(id) : nullptr) {
       same->raise_stored_log_start(entry_of(logs_.checkpoints().written_log_starts(same->directory()), *same));

@@ -9,6 +9,9 @@
 
 namespace castellan::store {
 
+// After the end of tiering, the followers have this long to report their log starts to the leader.
+inline constexpr std::chrono::seconds log_start_report_time{10};
+
 // For a full disk that refuses the checkpoint. The mark of log/start_mark.h stays until the checkpoint is stored.
 void mark_log_start(ReplicaManager& partitions, Partition& partition);
 
@@ -19,5 +22,9 @@ bool is_ending_tiering(const Partition& partition, MonotonicTime now);
 // When tiering is disabled, each replica starts at its own first local offset. The leader takes the highest of those
 // starts, so that no later election moves the log start. It can take the partition offline.
 void take_highest_log_start(ReplicaManager& partitions, Partition& leader);
+
+// The log was tiered until now. Its start proves nothing, because the deletion of the remote segments may have raised
+// it already. So all offsets before its first segment count as missing, until a leader has been asked.
+void note_missing_prefix(Partition& partition);
 
 }  // namespace castellan::store

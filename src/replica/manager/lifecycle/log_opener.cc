@@ -10,6 +10,7 @@
 #include "replica/manager/lifecycle/resignations.h"
 #include "replica/manager/partitions/eligibility_of.h"
 #include "replica/manager/recovery/loss_mark.h"
+#include "replica/manager/tiered_log_start.h"
 
 namespace castellan::store {
 
@@ -58,6 +59,11 @@ void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDi
   else if (partition.log()->lost_end() > 0) store_lost_end(context_, partition);
   else if (lacks_synced || partition.replica().is_incomplete())
     mark_folder(context_, partition, Replica::Folder::shortened);
+  const auto stored_start = directory.state->log_starts.find(partition.topic_partition());
+  partition.set_missing_prefix(std::nullopt);
+  if (stored_start != directory.state->log_starts.end() &&
+      stored_start->second < partition.log()->segments().first_offset())
+    note_missing_prefix(partition);
   partitions_.collect_removals(partition);
   partitions_.note_damage(partition);
   partitions_.lower_checkpoints(partition);

@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
+#include "log/integrity/missing_prefix.h"
 #include "log/integrity/repair.h"
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/log_opener.h"
@@ -151,6 +152,19 @@ void LogReopener::rescan(Partition& partition) {
   logging::server.info("{}: the producer states are rebuilt without the damaged segment", partition.name());
   auto damage = partition.log()->integrity().damaged_ranges();
   begin(partition, "its producer states are being rebuilt", Replica::Cause::planned, nullptr);
+  partition.reopening()->options.known_damage = std::move(damage);
+  expect_same_end(partition);
+}
+
+void LogReopener::add_missing_prefix(Partition& partition, int64_t base_offset, int64_t log_start) {
+  const auto record = [base_offset, log_start](Reopening& reopening) {
+    reopening.max_log_start = log_start;
+    if (const auto recorded = log::record_missing_prefix(*reopening.log, base_offset); !recorded)
+      fail_step(reopening, recorded.error());
+    return false;
+  };
+  auto damage = partition.log()->integrity().damaged_ranges();
+  begin(partition, "its log start is being lowered", Replica::Cause::planned, record);
   partition.reopening()->options.known_damage = std::move(damage);
   expect_same_end(partition);
 }

@@ -51,6 +51,12 @@ struct LogId {
 using partition::Replica;
 struct Reopening;
 
+// Offsets that a replica had only in the remote tier when tiering was disabled. Its leader may have them locally.
+struct MissingPrefix {
+  int64_t start = 0;
+  int64_t end = 0;
+};
+
 // What Flusher keeps of a partition.
 struct FlushState {
   int64_t required = 0;  // flush.messages or flush.ms: no record below is acknowledged before it is on disk
@@ -202,6 +208,11 @@ class Partition {
   // When this process saw the topic's tiering end (replica/manager/tiered_log_start.h).
   std::optional<MonotonicTime> tiering_disabled_at() const { return tiering_disabled_at_; }
   void set_tiering_disabled_at(MonotonicTime time) { tiering_disabled_at_ = time; }
+  // It is set until the leader has been asked (replica/fetcher/missing_prefixes.h), or the log start moves.
+  std::optional<MissingPrefix> missing_prefix() const;
+  void set_missing_prefix(std::optional<MissingPrefix> prefix) { missing_prefix_ = prefix; }
+  // The log start for the checkpoint. It is that of the missing prefix, so that a restart does not forget the prefix.
+  int64_t log_start_to_store() const { return missing_prefix() ? missing_prefix_->start : log_->log_start_offset(); }
   const FetchPermit& fetch_permit() const { return fetch_permit_; }
   void set_fetch_permit(const FetchPermit& permit) { fetch_permit_ = permit; }
   RecentBatches& recent_batches() { return recent_batches_; }
@@ -253,6 +264,7 @@ class Partition {
   partition::PartitionState state_;
   std::optional<MonotonicTime> elected_at_;
   std::optional<MonotonicTime> tiering_disabled_at_;
+  std::optional<MissingPrefix> missing_prefix_;
   bool internal_ = false;
   config::TopicConfig config_;
   std::shared_ptr<const record::ProduceRules> rules_;

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A follower that has missed the end of tiering copies the records that its leader has kept.
+
+#include "broker/testing/test_tiered_cluster.h"
+
+namespace castellan::broker {
+namespace missing_prefix_test {
+
+using namespace std::chrono_literals;
+
+class MissingPrefix : public TieredTest {
+ protected:
+  // Both brokers are in sync. The local log of broker 1 starts at offset 1, and that of broker 2 at offset 3.
+  void begin_with_late_follower() {
+    begin({1, 2}, {{"local.retention.bytes", "200"}}, {{"follower.fetch.last.tiered.offset.enable", "true"}});
+    leave_out(2);
+    write_segments({"a", "b", "c"});
+    ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1 && list_offset(1, -6) == 3; }));
+    rejoin(2);
+    ASSERT_EQ(log(2).segments().first_offset(), 3);
+  }
+  void disable_tiering() {
+    cluster_->set_config("t", "remote.log.delete.on.disable", "true");
+    cluster_->set_config("t", "remote.storage.enable", "false");
+    cluster_->run_for(20s);
+  }
+  bool has_copied_from(int64_t offset) {
+    return eventually([&] {
+      const auto& follower = cluster_->partition(2, "t");
+      return !follower.offline() && log(2).log_start_offset() == offset && follower.damage().empty() &&
+             !follower.replica().has_resigned() && cluster_->isr("t").size() == 2;
+    });
+  }
+  void expect_after_election(const Values& values) {
+    cluster_->elect("t", 2, {1, 2});
+    cluster_->run_for(5s);
+    EXPECT_EQ(consume(2), values);
+    EXPECT_EQ(log(1).log_start_offset(), log(2).log_start_offset());
+  }
+};
+
+TEST_F(MissingPrefix, a_follower_outside_the_isr_copies_it) {
+  begin_with_late_follower();
+  leave_out(2);
+  disable_tiering();
+  cluster_->reconnect(2);
+  ASSERT_TRUE(has_copied_from(1));
+  expect_after_election({"b", "c", "-"});
+  EXPECT_EQ(log(2).leader_epochs().epoch_for_offset(1), log(1).leader_epochs().epoch_for_offset(1));
+}
+
+TEST_F(MissingPrefix, restarts_before_and_after_the_copy_forget_nothing) {
+  begin_with_late_follower();
+  leave_out(2);
+  disable_tiering();
+  for (int restarts = 0; restarts < 2; ++restarts) {
+    cluster_->restart(2, [] {});
+    cluster_->run_for(30s);  // The checkpoints are written meanwhile.
+  }
+  cluster_->reconnect(2);
+  ASSERT_TRUE(has_copied_from(1));
+  cluster_->restart(2, [] {});
+  ASSERT_TRUE(has_copied_from(1));
+  expect_after_election({"b", "c", "-"});
+}
+
+TEST_F(MissingPrefix, an_in_sync_follower_that_learns_late_copies_it_when_the_minimum_isr_allows) {
+  begin_with_late_follower();
+  cluster_->set_config("t", "min.insync.replicas", "2");
+  cluster_->cut_off(2);
+  disable_tiering();
+  cluster_->reconnect(2);
+  cluster_->run_for(70s);
+  EXPECT_EQ(log(2).log_start_offset(), 3);
+  cluster_->set_config("t", "min.insync.replicas", "1");
+  ASSERT_TRUE(has_copied_from(1));
+  expect_after_election({"b", "c", "-"});
+}
+
+TEST_F(MissingPrefix, it_begins_at_the_leader_start) {
+  for (const int64_t start : {2, 3}) {
+    begin_with_late_follower();
+    leave_out(2);
+    disable_tiering();
+    ASSERT_TRUE(log(1).advance_log_start(start));
+    cluster_->reconnect(2);
+    ASSERT_TRUE(has_copied_from(start));
+    EXPECT_FALSE(cluster_->partition(2, "t").missing_prefix());
+    expect_after_election(start == 2 ? Values{"c", "-"} : Values{"-"});
+  }
+}
+
+TEST_F(MissingPrefix, a_follower_that_reads_the_deletions_in_the_catalog_first_copies_it) {
+  begin_with_late_follower();
+  leave_out(2);
+  cluster_->withhold_metadata(2);
+  disable_tiering();
+  cluster_->reconnect(2);
+  ASSERT_TRUE(eventually([&] { return log(2).log_start_offset() == 3; }));
+  cluster_->release_metadata(2);
+  ASSERT_TRUE(has_copied_from(1));
+  expect_after_election({"b", "c", "-"});
+}
+
+TEST_F(MissingPrefix, a_full_disk_only_delays_the_copy) {
+  for (const char* file : {"log-start-offset-checkpoint", "manifest"}) {
+    begin_with_late_follower();
+    leave_out(2);
+    disable_tiering();
+    cluster_->disk(2).fail_when([file](auto operation, const std::string& path) {
+      const bool fails = operation == io::MemoryFileSystem::Operation::write && path.contains(file);
+      return fails ? std::optional(ENOSPC) : std::nullopt;
+    });
+    cluster_->reconnect(2);
+    cluster_->run_for(20s);
+    cluster_->disk(2).fail_when(nullptr);
+    ASSERT_TRUE(has_copied_from(1)) << file;
+    expect_after_election({"b", "c", "-"});
+  }
+}
+
+}  // namespace missing_prefix_test
+}  // namespace castellan::broker
