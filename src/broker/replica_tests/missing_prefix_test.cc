@@ -98,8 +98,49 @@ TEST_F(MissingPrefix, a_follower_that_reads_the_deletions_in_the_catalog_first_c
   cluster_->withhold_metadata(2);
   disable_tiering();
   cluster_->reconnect(2);
-  ASSERT_TRUE(eventually([&] { return log(2).log_start_offset() == 3; }));
+  cluster_->run_for(10s);
   cluster_->release_metadata(2);
+  ASSERT_TRUE(has_copied_from(1));
+  expect_after_election({"b", "c", "-"});
+}
+
+TEST_F(MissingPrefix, a_follower_that_was_down_needs_neither_its_checkpoint_nor_the_setting) {
+  begin_with_late_follower();
+  leave_out(2);
+  cluster_->withhold_metadata(2);
+  disable_tiering();
+  cluster_->set_config("t", "remote.log.delete.on.disable", "false");
+  cluster_->restart(2, [&] { TestBroker::must(cluster_->disk(2).remove("/data/log-start-offset-checkpoint")); });
+  cluster_->release_metadata(2);
+  cluster_->reconnect(2);
+  ASSERT_TRUE(has_copied_from(1));
+  EXPECT_FALSE(cluster_->disk(2).exists("/data/t-0/castellan.offloaded"));
+  expect_after_election({"b", "c", "-"});
+}
+
+TEST_F(MissingPrefix, a_follower_that_has_missed_the_whole_time_without_tiering_copies_it) {
+  begin_with_late_follower();
+  leave_out(2);
+  cluster_->withhold_metadata(2);
+  disable_tiering();
+  cluster_->set_config("t", "remote.log.copy.disable", "true");
+  cluster_->set_config("t", "local.retention.bytes", "-1");
+  cluster_->set_config("t", "remote.storage.enable", "true");
+  cluster_->release_metadata(2);
+  cluster_->reconnect(2);
+  ASSERT_TRUE(has_copied_from(1));
+  EXPECT_EQ(log(2).segments().first_offset(), 1);
+  expect_after_election({"b", "c", "-"});
+}
+
+TEST_F(MissingPrefix, it_is_copied_from_the_remote_tier_if_the_leader_has_offloaded_it_again) {
+  begin_with_late_follower();
+  leave_out(2);
+  disable_tiering();
+  cluster_->set_config("t", "local.retention.bytes", "1");
+  cluster_->set_config("t", "remote.storage.enable", "true");
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  cluster_->reconnect(2);
   ASSERT_TRUE(has_copied_from(1));
   expect_after_election({"b", "c", "-"});
 }

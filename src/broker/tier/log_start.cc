@@ -8,6 +8,7 @@
 #include "log/segment.h"
 #include "remote/catalog/log_start.h"
 #include "remote/catalog/retention.h"
+#include "replica/manager/offload_mark.h"
 
 namespace castellan::tier {
 
@@ -90,9 +91,14 @@ Result<void> reconcile_log_start(Services& services, Partition& partition) {
   TRY_VOID(restore_epochs(services, partition));
   log::Log& log = *partition.log();
   const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
-  const int64_t start = std::max(catalog::recorded_start(segments, history_of(log), log.local().start_offset()),
-                                 catalog::start_after_deletions(segments, history_of(log), log.local().start_offset()));
-  return raise_log_start(services, partition, start, "a leader has deleted the records before it");
+  const int64_t recorded = catalog::recorded_start(segments, history_of(log), log.local().start_offset());
+  const int64_t deleted = catalog::start_after_deletions(segments, history_of(log), log.local().start_offset());
+  const bool is_inferred = deleted > std::max(recorded, log.log_start_offset());
+  TRY_VOID(
+      raise_log_start(services, partition, std::max(recorded, deleted), "a leader has deleted the records before it"));
+  // The end of tiering deletes remote segments whose records the leader may still have.
+  if (is_inferred) store::note_missing_prefix(partition);
+  return {};
 }
 
 // The writer of a valid segment had this log's history up to the segment's end. So its epochs describe this log too.

@@ -7,6 +7,7 @@
 #include "replica/manager/bind_to_log.h"
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/log_reopener.h"
+#include "replica/manager/offload_mark.h"
 #include "replica/manager/tiered_log_start.h"
 
 namespace castellan::fetcher {
@@ -44,14 +45,15 @@ bool MissingPrefixes::start(store::Partition& partition) {
   if (!checks_.contains(partition.id())) {
     if (!partition.missing_prefix()) return false;
     checks_[partition.id()] = std::make_shared<Check>();
-    if (image::contains(partition.metadata().isr(), context_.node_id)) wait(partition);
+    const bool leader_may_take_start = image::contains(partition.metadata().isr(), context_.node_id) &&
+                                       store::is_ending_tiering(partition, context_.now().monotonic);
+    if (leader_may_take_start || !can_be_spared(partition, context_.node_id)) wait(partition);
     else begin_asking(partition);
   }
   return checks_.at(partition.id())->state == Check::State::asking;
 }
 
-// The leader may take this replica's start meanwhile. The followers wait for different times, so that each one sees
-// whether another has left the ISR.
+// The followers wait for different times, so that each one sees whether another has left the ISR.
 void MissingPrefixes::wait(store::Partition& partition) {
   *checks_.at(partition.id()) = {};
   const auto replicas = partition.metadata().replicas();
@@ -81,6 +83,11 @@ void MissingPrefixes::on_response(store::Partition& partition, int64_t asked,
   const bool is_last = asked == partition.log()->log_start_offset() - 1;
   if (!data && data.error().code == ErrorCode::OFFSET_OUT_OF_RANGE && is_last) return finish(partition);
   if (!data) return retry(partition, data.error());
+  // If tiering is enabled again, the repair can read the remote tier.
+  const bool is_remote = partition.log()->config().is_tiered &&
+                         data->error_code == std::to_underlying(ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE);
+  if (is_remote && data->log_start_offset >= 0 && data->log_start_offset <= asked)
+    return reopen_with_gap(partition, data->log_start_offset, data->log_start_offset);
   if (data->records.view.size() < record::batch_header_size)
     return retry(partition, {ErrorCode::OPERATION_NOT_ATTEMPTED, "the leader sends no records"});
   if (data->log_start_offset < asked) return ask(partition, data->log_start_offset);
@@ -91,8 +98,11 @@ void MissingPrefixes::on_response(store::Partition& partition, int64_t asked,
 void MissingPrefixes::reopen_with_gap(store::Partition& partition, int64_t base_offset, int64_t log_start) {
   partition.set_missing_prefix(store::MissingPrefix{log_start, partition.log()->log_start_offset()});
   const auto on_stored = [this, base_offset, log_start](store::Partition& same, const Result<void>& stored) {
-    if (!stored) return retry(same, stored.error());
-    logging::server.warn("{}: tiering is disabled, and this replica lacks offsets {} to {}, which broker {} has kept",
+    if (!stored) {
+      store::note_missing_prefix(same);
+      return retry(same, stored.error());
+    }
+    logging::server.warn("{}: the end of tiering has removed offsets {} to {} here. They are copied from broker {}",
                          same.name(), log_start, same.log()->log_start_offset() - 1, same.leader());
     cancel(same.id());
     partitions_.reopener().add_missing_prefix(same, base_offset, log_start);
@@ -115,7 +125,7 @@ void MissingPrefixes::retry(store::Partition& partition, const Error& error) {
 }
 
 void MissingPrefixes::finish(store::Partition& partition) {
-  partition.set_missing_prefix(std::nullopt);
+  store::forget_missing_prefix(context_, partition);
   cancel(partition.id());
   on_changed(partition);
 }

@@ -5,8 +5,9 @@
 // other replicas delete the records in between. This class asks the leader for them, and turns those that the leader
 // has into a gap of the follower's log. Repairs copies them as it copies a lost segment.
 //
-//   start --in the ISR--> waiting --the partition can spare it--> asking --> no prefix is missing, or the log reopens
-//     +------------------------------- outside the ISR -------------^
+//   waiting --> asking --> no prefix is missing, or the log is opened again with a gap
+//
+// A member of the ISR waits while the leader may take its start instead, and while min.insync.replicas needs it.
 //
 // Owner: Replication. Reactor 0. A failed request is repeated.
 

@@ -32,6 +32,7 @@ void Replication::on_flushed(Partition& partition) {
 }
 
 void Replication::on_log_start_stored(const TopicIdPartition& id) {
+  if (auto* partition = partitions_.hosted(id); partition && partition->missing_prefix()) follow(*partition);
   if (const auto leader = followed_.find(id); leader != followed_.end())
     fetchers_.at(leader->second)->on_log_start_stored(id);
 }

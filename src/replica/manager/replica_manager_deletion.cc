@@ -6,6 +6,7 @@
 
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/resignations.h"
+#include "replica/manager/offload_mark.h"
 #include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/replica_manager.h"
 
@@ -38,6 +39,8 @@ Result<void> ReplicaManager::replace_log(Partition& partition, std::unique_ptr<l
   ++directory.partitions;
   partition.set_log(context_.now().monotonic, std::move(log), directory.path);
   write_loss_mark(context_, partition);
+  if (partition.missing_prefix() || partition.log()->local().has_remote_prefix())
+    write_offload_mark(context_, partition);
   partition.raise_stored_log_start(checkpoint_log_start(partition));  // The move has stored it.
   flusher_.limit_high_watermark(partition);
   collect_removals(partition);

@@ -10,14 +10,6 @@
 
 namespace castellan::store {
 
-namespace {
-
-bool has_given_up_remote_tier(const Partition& partition) {
-  return partition.config().remote.deletes_on_disable && !partition.config().remote.is_enabled;
-}
-
-}  // namespace
-
 void mark_log_start(ReplicaManager& partitions, Partition& partition) {
   log::Log& log = *partition.log();
   if (!log.config().is_tiered || log.log_start_offset() <= partition.stored_log_start()) return;
@@ -31,8 +23,9 @@ void mark_log_start(ReplicaManager& partitions, Partition& partition) {
 }
 
 bool is_ending_tiering(const Partition& partition, MonotonicTime now) {
+  const auto& remote = partition.config().remote;
   const auto disabled_at = partition.tiering_disabled_at();
-  return disabled_at && now - *disabled_at < log_start_report_time && has_given_up_remote_tier(partition);
+  return disabled_at && now - *disabled_at < log_start_report_time && remote.deletes_on_disable && !remote.is_enabled;
 }
 
 void take_highest_log_start(ReplicaManager& partitions, Partition& leader) {
@@ -52,11 +45,6 @@ void take_highest_log_start(ReplicaManager& partitions, Partition& leader) {
     leader.waiting.look();
     partitions.store_log_start(leader, [](const Result<void>& /*stored*/) {});
   }
-}
-
-void note_missing_prefix(Partition& partition) {
-  const int64_t end = partition.log()->segments().first_offset();
-  if (has_given_up_remote_tier(partition) && end > 0) partition.set_missing_prefix(MissingPrefix{0, end});
 }
 
 }  // namespace castellan::store

@@ -23,8 +23,4 @@ bool is_ending_tiering(const Partition& partition, MonotonicTime now);
 // starts, so that no later election moves the log start. It can take the partition offline.
 void take_highest_log_start(ReplicaManager& partitions, Partition& leader);
 
-// The log was tiered until now. Its start proves nothing, because the deletion of the remote segments may have raised
-// it already. So all offsets before its first segment count as missing, until a leader has been asked.
-void note_missing_prefix(Partition& partition);
-
 }  // namespace castellan::store

@@ -8,9 +8,9 @@
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/log_reopener.h"
 #include "replica/manager/lifecycle/resignations.h"
+#include "replica/manager/offload_mark.h"
 #include "replica/manager/partitions/eligibility_of.h"
 #include "replica/manager/recovery/loss_mark.h"
-#include "replica/manager/tiered_log_start.h"
 
 namespace castellan::store {
 
@@ -59,11 +59,7 @@ void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDi
   else if (partition.log()->lost_end() > 0) store_lost_end(context_, partition);
   else if (lacks_synced || partition.replica().is_incomplete())
     mark_folder(context_, partition, Replica::Folder::shortened);
-  const auto stored_start = directory.state->log_starts.find(partition.topic_partition());
-  partition.set_missing_prefix(std::nullopt);
-  if (stored_start != directory.state->log_starts.end() &&
-      stored_start->second < partition.log()->segments().first_offset())
-    note_missing_prefix(partition);
+  read_offload_mark(context_, partition);
   partitions_.collect_removals(partition);
   partitions_.note_damage(partition);
   partitions_.lower_checkpoints(partition);

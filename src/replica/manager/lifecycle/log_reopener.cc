@@ -11,6 +11,7 @@
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/log_opener.h"
 #include "replica/manager/lifecycle/resignations.h"
+#include "replica/manager/offload_mark.h"
 #include "system/io/change_queue.h"
 
 namespace castellan::store {
@@ -145,6 +146,7 @@ void LogReopener::install_remote_prefix(Partition& partition, log::RemotePrefix 
     if (!installed) fail_step(reopening, installed.error());
     return false;
   };
+  write_offload_mark(context_, partition);
   begin(partition, "its log restarts behind the remote tier", Replica::Cause::planned, install);
 }
 

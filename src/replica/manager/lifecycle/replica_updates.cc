@@ -12,9 +12,9 @@
 #include "replica/manager/lifecycle/log_opener.h"
 #include "replica/manager/lifecycle/log_reopener.h"
 #include "replica/manager/lifecycle/resignations.h"
+#include "replica/manager/offload_mark.h"
 #include "replica/manager/recovery/archive_wait.h"
 #include "replica/manager/recovery/loss_mark.h"
-#include "replica/manager/tiered_log_start.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::store {

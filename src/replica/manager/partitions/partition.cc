@@ -176,7 +176,7 @@ record::ProduceRules produce_rules(const config::TopicConfig& config, std::strin
 }
 
 std::optional<MissingPrefix> Partition::missing_prefix() const {
-  if (!missing_prefix_ || !log_ || log_->config().is_tiered) return std::nullopt;
+  if (!missing_prefix_ || !log_) return std::nullopt;
   const int64_t end = missing_prefix_->end;
   return log_->log_start_offset() == end && log_->segments().first_offset() == end ? missing_prefix_ : std::nullopt;
 }

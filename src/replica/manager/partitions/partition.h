@@ -53,7 +53,7 @@ struct Reopening;
 
 // Offsets that a replica had only in the remote tier when tiering was disabled. Its leader may have them locally.
 struct MissingPrefix {
-  int64_t start = 0;
+  int64_t start = 0;  // It equals `end` until the leader has sent the first batch.
   int64_t end = 0;
 };
 
@@ -211,7 +211,7 @@ class Partition {
   // It is set until the leader has been asked (replica/fetcher/missing_prefixes.h), or the log start moves.
   std::optional<MissingPrefix> missing_prefix() const;
   void set_missing_prefix(std::optional<MissingPrefix> prefix) { missing_prefix_ = prefix; }
-  // The log start for the checkpoint. It is that of the missing prefix, so that a restart does not forget the prefix.
+  // The log start for the checkpoint. It is lowered before the log gets its missing prefix.
   int64_t log_start_to_store() const { return missing_prefix() ? missing_prefix_->start : log_->log_start_offset(); }
   const FetchPermit& fetch_permit() const { return fetch_permit_; }
   void set_fetch_permit(const FetchPermit& permit) { fetch_permit_ = permit; }

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The file castellan.offloaded records that a replica has had records only in the remote tier. Its first segment then
+// does not prove where the partition starts, because the end of tiering deletes the remote segments and keeps the
+// leader's local ones. Such a replica asks its leader (replica/fetcher/missing_prefixes.h).
+//
+// Reactor 0. The partition has a log. An error of the disk is logged, because it must not stop a deletion that frees
+// that disk.
+
+#pragma once
+
+namespace castellan::store {
+
+struct Context;
+class Partition;
+
+// It precedes the change that makes the local log start above the log start.
+void write_offload_mark(Context& context, Partition& partition);
+// For a log that was just opened. It also marks a tiered log that an earlier release or Apache Kafka has written.
+void read_offload_mark(Context& context, Partition& partition);
+
+// The log start has risen to the first segment, and the leader's may not have.
+void note_missing_prefix(Partition& partition);
+// The leader has no earlier record, or the log start has moved since.
+void forget_missing_prefix(Context& context, Partition& partition);
+
+}  // namespace castellan::store
