@@ -145,6 +145,38 @@ TEST_F(MissingPrefix, it_is_copied_from_the_remote_tier_if_the_leader_has_offloa
   expect_after_election({"b", "c", "-"});
 }
 
+TEST_F(MissingPrefix, what_the_own_retention_has_deleted_is_not_copied_after_a_restart) {
+  begin({1, 2}, {{"local.retention.bytes", "200"}});
+  write_segments({"a", "b", "c"});
+  ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1 && log(2).local().start_offset() == 1; }));
+  disable_tiering();
+  ASSERT_TRUE(log(2).advance_log_start(2));
+  ASSERT_TRUE(eventually([&] { return log(2).segments().first_offset() == 2; }));
+  cluster_->restart(2, [] {});
+  cluster_->run_for(70s);
+  EXPECT_EQ(log(1).log_start_offset(), 1);
+  EXPECT_EQ(log(2).log_start_offset(), 2);
+}
+
+TEST_F(MissingPrefix, in_sync_followers_do_not_leave_the_isr_together) {
+  begin({1, 2, 3}, {{"local.retention.bytes", "-1"}, {"min.insync.replicas", "2"}});
+  write_segments({"a", "b", "c"});
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -6) == 3; }));
+  for (const int32_t follower : {2, 3}) {
+    ASSERT_TRUE(log(follower).local().delete_below(3, WallTime{}));
+    cluster_->cut_off(follower);
+  }
+  disable_tiering();
+  for (const int32_t follower : {2, 3}) cluster_->reconnect(follower);
+  cluster_->elect("t", 1, {1, 2, 3});
+  const auto has_copied = [&](int32_t follower) {
+    return !cluster_->partition(follower, "t").offline() && log(follower).log_start_offset() == 0;
+  };
+  ASSERT_TRUE(eventually([&] { return has_copied(2); }));
+  EXPECT_FALSE(has_copied(3));
+  EXPECT_TRUE(eventually([&] { return has_copied(3); }));
+}
+
 TEST_F(MissingPrefix, a_full_disk_only_delays_the_copy) {
   for (const char* file : {"log-start-offset-checkpoint", "manifest"}) {
     begin_with_late_follower();

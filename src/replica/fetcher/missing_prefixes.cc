@@ -28,6 +28,15 @@ bool can_be_spared(const store::Partition& partition, NodeId self) {
   return !image::contains(isr, self) || std::ssize(isr) > partition.config().min_insync_replicas;
 }
 
+// The followers before it in the ISR may be leaving at the same moment.
+bool can_leave_at_once(const store::Partition& partition, NodeId self) {
+  const auto isr = partition.metadata().isr();
+  const auto own = std::ranges::find(isr, self);
+  if (own == isr.end()) return true;
+  const auto leaving = std::count_if(isr.begin(), own + 1, [&](NodeId one) { return one != partition.leader(); });
+  return std::ssize(isr) - leaving >= partition.config().min_insync_replicas;
+}
+
 }  // namespace
 
 template <class Handler>
@@ -47,7 +56,7 @@ bool MissingPrefixes::start(store::Partition& partition) {
     checks_[partition.id()] = std::make_shared<Check>();
     const bool leader_may_take_start = image::contains(partition.metadata().isr(), context_.node_id) &&
                                        store::is_ending_tiering(partition, context_.now().monotonic);
-    if (leader_may_take_start || !can_be_spared(partition, context_.node_id)) wait(partition);
+    if (leader_may_take_start || !can_leave_at_once(partition, context_.node_id)) wait(partition);
     else begin_asking(partition);
   }
   return checks_.at(partition.id())->state == Check::State::asking;

@@ -39,7 +39,7 @@ void note_missing_prefix(Partition& partition) {
 
 void forget_missing_prefix(Context& context, Partition& partition) {
   partition.set_missing_prefix(std::nullopt);
-  if (partition.log()->local().has_remote_prefix()) return;
+  if (partition.log()->local().has_remote_prefix() || !context.files.exists(offload_mark_path(partition))) return;
   if (const auto removed = context.files.remove(offload_mark_path(partition)); !removed)
     logging::server.warn("{}", removed.error().message);
 }
