@@ -3,6 +3,8 @@
 
 #include "system/io/reserved_files.h"
 
+#include <algorithm>
+
 #include "common/base/prng.h"
 
 namespace castellan::io {
@@ -86,11 +88,13 @@ Result<bool> ReservedFiles::fill() {
   const uint64_t end = std::min(whole_bytes_, size + space.usable_bytes);
   // Freeing a large buffer would raise glibc's thresholds for mapping and trimming, and the heap would stay larger.
   constexpr uint64_t write_bytes = 32 << 10;
+  // An event loop may be waiting, so each random number fills eight bytes.
+  std::vector<uint64_t> words(write_bytes / sizeof(uint64_t));
   Prng prng(size);
   for (uint64_t position = size; position < end; position += write_bytes) {
     // Zeros would take no room where the file system compresses.
-    Bytes content(std::min(write_bytes, end - position));
-    for (uint8_t& byte : content) byte = static_cast<uint8_t>(prng.next());
+    std::ranges::generate(words, [&prng] { return prng.next(); });
+    const BytesView content(reinterpret_cast<const uint8_t*>(words.data()), std::min(write_bytes, end - position));
     TRY_VOID(file->write_at(position, content));
   }
   return end == whole_bytes_;
