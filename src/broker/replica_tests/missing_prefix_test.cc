@@ -158,6 +158,15 @@ TEST_F(MissingPrefix, what_the_own_retention_has_deleted_is_not_copied_after_a_r
   EXPECT_EQ(log(2).log_start_offset(), 2);
 }
 
+TEST_F(MissingPrefix, a_tiered_log_keeps_a_start_that_its_leader_does_not_know) {
+  begin_with_late_follower();
+  ASSERT_TRUE(log(2).advance_log_start(3));
+  cluster_->at(2).partitions().store_log_start(cluster_->partition(2, "t"), [](const Result<void>& /*stored*/) {});
+  cluster_->restart(2, [] {});
+  cluster_->run_for(70s);
+  EXPECT_EQ(log(2).log_start_offset(), 3);
+}
+
 TEST_F(MissingPrefix, in_sync_followers_do_not_leave_the_isr_together) {
   begin({1, 2, 3}, {{"local.retention.bytes", "-1"}, {"min.insync.replicas", "2"}});
   write_segments({"a", "b", "c"});

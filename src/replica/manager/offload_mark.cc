@@ -27,8 +27,9 @@ void read_offload_mark(Context& context, Partition& partition) {
   partition.set_missing_prefix(std::nullopt);
   if (partition.log()->segments().first_offset() == 0) return;
   const bool is_marked = context.files.exists(offload_mark_path(partition));
-  if (is_marked) note_missing_prefix(partition);
-  else if (partition.log()->local().has_remote_prefix()) write_offload_mark(context, partition);
+  // Retention may have moved the start of a tiered log, and an unclean leader may not know that yet.
+  if (is_marked && !partition.log()->config().is_tiered) note_missing_prefix(partition);
+  if (!is_marked && partition.log()->local().has_remote_prefix()) write_offload_mark(context, partition);
 }
 
 void note_missing_prefix(Partition& partition) {
