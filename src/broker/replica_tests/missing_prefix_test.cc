@@ -26,6 +26,15 @@ class MissingPrefix : public TieredTest {
     cluster_->set_config("t", "remote.storage.enable", "false");
     cluster_->run_for(20s);
   }
+  // The follower learns of the disabling too late for the leader to take its start, but stays in the ISR.
+  void begin_with_needed_follower() {
+    begin_with_late_follower();
+    cluster_->set_config("t", "min.insync.replicas", "2");
+    cluster_->cut_off(2);
+    disable_tiering();
+    cluster_->reconnect(2);
+    ASSERT_TRUE(eventually([&] { return !cluster_->partition(2, "t").offline() && log(2).log_start_offset() == 1; }));
+  }
   bool has_copied_from(int64_t offset) {
     return eventually([&] {
       const auto& follower = cluster_->partition(2, "t");
@@ -67,16 +76,47 @@ TEST_F(MissingPrefix, restarts_before_and_after_the_copy_forget_nothing) {
 }
 
 TEST_F(MissingPrefix, an_in_sync_follower_that_learns_late_copies_it_when_the_minimum_isr_allows) {
-  begin_with_late_follower();
-  cluster_->set_config("t", "min.insync.replicas", "2");
-  cluster_->cut_off(2);
-  disable_tiering();
-  cluster_->reconnect(2);
+  begin_with_needed_follower();
   cluster_->run_for(70s);
-  EXPECT_EQ(log(2).log_start_offset(), 3);
+  EXPECT_FALSE(cluster_->partition(2, "t").replica().has_resigned());
+  EXPECT_FALSE(cluster_->partition(2, "t").damage().empty());
+  write_segments({"d"});
   cluster_->set_config("t", "min.insync.replicas", "1");
   ASSERT_TRUE(has_copied_from(1));
+  EXPECT_EQ(log(2).log_end_offset(), log(1).log_end_offset());
+}
+
+TEST_F(MissingPrefix, the_election_of_a_follower_that_the_minimum_isr_needs_deletes_nothing) {
+  begin_with_needed_follower();
+  cluster_->elect("t", 2, {1, 2});
+  ASSERT_TRUE(has_copied_from(1));  // It resigns, although the ISR then falls below its minimum.
+  EXPECT_EQ(log(1).log_start_offset(), 1);
   expect_after_election({"b", "c", "-"});
+}
+
+TEST_F(MissingPrefix, a_restart_after_tiering_is_enabled_again_forgets_nothing) {
+  for (const bool sees_disabling : {true, false}) {
+    begin_with_late_follower();
+    leave_out(2);
+    if (!sees_disabling) cluster_->withhold_metadata(2);
+    disable_tiering();
+    cluster_->set_config("t", "remote.log.copy.disable", "true");
+    cluster_->set_config("t", "local.retention.bytes", "-1");
+    cluster_->set_config("t", "remote.storage.enable", "true");
+    if (!sees_disabling) {
+      // The follower reads the catalog, but has no leader to ask.
+      cluster_->elect("t", -1, {1});
+      cluster_->release_metadata(2);
+      cluster_->reconnect(2);
+    }
+    cluster_->run_for(70s);
+    ASSERT_EQ(log(2).log_start_offset(), 3) << sees_disabling;
+    cluster_->restart(2, [] {});
+    cluster_->reconnect(2);
+    cluster_->elect("t", 1, {1});
+    ASSERT_TRUE(has_copied_from(1)) << sees_disabling;
+    expect_after_election({"b", "c", "-"});
+  }
 }
 
 TEST_F(MissingPrefix, it_begins_at_the_leader_start) {
@@ -179,7 +219,8 @@ TEST_F(MissingPrefix, in_sync_followers_do_not_leave_the_isr_together) {
   for (const int32_t follower : {2, 3}) cluster_->reconnect(follower);
   cluster_->elect("t", 1, {1, 2, 3});
   const auto has_copied = [&](int32_t follower) {
-    return !cluster_->partition(follower, "t").offline() && log(follower).log_start_offset() == 0;
+    const auto& replica = cluster_->partition(follower, "t");
+    return !replica.offline() && log(follower).log_start_offset() == 0 && replica.damage().empty();
   };
   ASSERT_TRUE(eventually([&] { return has_copied(2); }));
   EXPECT_FALSE(has_copied(3));
@@ -196,7 +237,9 @@ TEST_F(MissingPrefix, a_full_disk_only_delays_the_copy) {
       return fails ? std::optional(ENOSPC) : std::nullopt;
     });
     cluster_->reconnect(2);
+    const auto opened_before = cluster_->partition(2, "t").log_id().number;
     cluster_->run_for(20s);
+    EXPECT_LE(cluster_->partition(2, "t").log_id().number - opened_before, 3U) << file;
     cluster_->disk(2).fail_when(nullptr);
     ASSERT_TRUE(has_copied_from(1)) << file;
     expect_after_election({"b", "c", "-"});

@@ -93,12 +93,11 @@ Result<void> reconcile_log_start(Services& services, Partition& partition) {
   const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
   const int64_t recorded = catalog::recorded_start(segments, history_of(log), log.local().start_offset());
   const int64_t deleted = catalog::start_after_deletions(segments, history_of(log), log.local().start_offset());
-  const bool is_inferred = deleted > std::max(recorded, log.log_start_offset());
-  TRY_VOID(
-      raise_log_start(services, partition, std::max(recorded, deleted), "a leader has deleted the records before it"));
   // The end of tiering deletes remote segments whose records the leader may still have.
-  if (is_inferred) store::note_missing_prefix(partition);
-  return {};
+  if (deleted > std::max(recorded, log.log_start_offset()))
+    store::note_inferred_start(services.context, partition, deleted);
+  return raise_log_start(services, partition, std::max(recorded, deleted),
+                         "a leader has deleted the records before it");
 }
 
 // The writer of a valid segment had this log's history up to the segment's end. So its epochs describe this log too.

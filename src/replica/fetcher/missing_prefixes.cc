@@ -7,6 +7,7 @@
 #include "replica/manager/bind_to_log.h"
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/log_reopener.h"
+#include "replica/manager/lifecycle/resignations.h"
 #include "replica/manager/offload_mark.h"
 #include "replica/manager/tiered_log_start.h"
 
@@ -20,21 +21,6 @@ constexpr int max_failed_prefix_requests = 5;
 bool concerns_only_prefix(const Error& error) {
   return error.code == ErrorCode::CORRUPT_MESSAGE || error.code == ErrorCode::KAFKA_STORAGE_ERROR ||
          error.code == ErrorCode::OPERATION_NOT_ATTEMPTED;
-}
-
-// A follower with a gap leaves the ISR until it is repaired.
-bool can_be_spared(const store::Partition& partition, NodeId self) {
-  const auto isr = partition.metadata().isr();
-  return !image::contains(isr, self) || std::ssize(isr) > partition.config().min_insync_replicas;
-}
-
-// The followers before it in the ISR may be leaving at the same moment.
-bool can_leave_at_once(const store::Partition& partition, NodeId self) {
-  const auto isr = partition.metadata().isr();
-  const auto own = std::ranges::find(isr, self);
-  if (own == isr.end()) return true;
-  const auto leaving = std::count_if(isr.begin(), own + 1, [&](NodeId one) { return one != partition.leader(); });
-  return std::ssize(isr) - leaving >= partition.config().min_insync_replicas;
 }
 
 }  // namespace
@@ -56,24 +42,20 @@ bool MissingPrefixes::start(store::Partition& partition) {
     checks_[partition.id()] = std::make_shared<Check>();
     const bool leader_may_take_start = image::contains(partition.metadata().isr(), context_.node_id) &&
                                        store::is_ending_tiering(partition, context_.now().monotonic);
-    if (leader_may_take_start || !can_leave_at_once(partition, context_.node_id)) wait(partition);
+    const bool has_just_failed = recent_attempts_.contains({partition.id(), partition.missing_prefix()->end});
+    if (leader_may_take_start || has_just_failed) wait(partition);
     else begin_asking(partition);
   }
   return checks_.at(partition.id())->state == Check::State::asking;
 }
 
-// The followers wait for different times, so that each one sees whether another has left the ISR.
 void MissingPrefixes::wait(store::Partition& partition) {
   *checks_.at(partition.id()) = {};
-  const auto replicas = partition.metadata().replicas();
-  const auto position = std::ranges::find(replicas, context_.node_id) - replicas.begin();
   const auto on_due = [this](store::Partition& same) {
-    if (!can_be_spared(same, context_.node_id)) return wait(same);
     begin_asking(same);
     on_changed(same);
   };
-  context_.deadlines.add(context_.now().monotonic + store::log_start_report_time * (position + 2),
-                         bind_to_check(partition, on_due));
+  context_.deadlines.add(context_.now().monotonic + store::log_start_report_time, bind_to_check(partition, on_due));
 }
 
 // The leader refuses an offset below its start, and the response then omits that start.
@@ -105,15 +87,20 @@ void MissingPrefixes::on_response(store::Partition& partition, int64_t asked,
 
 // The first batch may hold deleted records. So the log start is on disk before the log has that batch.
 void MissingPrefixes::reopen_with_gap(store::Partition& partition, int64_t base_offset, int64_t log_start) {
-  partition.set_missing_prefix(store::MissingPrefix{log_start, partition.log()->log_start_offset()});
-  const auto on_stored = [this, base_offset, log_start](store::Partition& same, const Result<void>& stored) {
+  const int64_t end = partition.log()->log_start_offset();
+  partition.set_missing_prefix(store::MissingPrefix{log_start, end});
+  const auto on_stored = [this, base_offset, log_start, end](store::Partition& same, const Result<void>& stored) {
     if (!stored) {
-      store::note_missing_prefix(same);
+      same.set_missing_prefix(store::MissingPrefix{end, end});
       return retry(same, stored.error());
     }
     logging::server.warn("{}: the end of tiering has removed offsets {} to {} here. They are copied from broker {}",
-                         same.name(), log_start, same.log()->log_start_offset() - 1, same.leader());
+                         same.name(), log_start, end - 1, same.leader());
     cancel(same.id());
+    recent_attempts_.emplace(same.id(), end);
+    context_.deadlines.add(context_.now().monotonic + store::log_start_report_time,
+                           [this, id = same.id(), end] { recent_attempts_.erase({id, end}); });
+    partitions_.resignations().deferred_repairs().add(same, end);
     partitions_.reopener().add_missing_prefix(same, base_offset, log_start);
   };
   partitions_.store_log_start(partition, bind_to_check(partition, on_stored));

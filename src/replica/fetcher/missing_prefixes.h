@@ -7,11 +7,13 @@
 //
 //   waiting --> asking --> no prefix is missing, or the log is opened again with a gap
 //
-// A member of the ISR waits while the leader may take its start instead, and while min.insync.replicas needs it.
+// A member of the ISR waits while the leader may take its start instead.
 //
 // Owner: Replication. Reactor 0. A failed request is repeated.
 
 #pragma once
+
+#include <set>
 
 #include "replica/fetcher/leader_client.h"
 
@@ -56,6 +58,8 @@ class MissingPrefixes {
   store::ReplicaManager& partitions_;
   LeaderClient& leaders_;
   std::map<TopicIdPartition, std::shared_ptr<Check>> checks_;
+  // The logs that were just opened again, with the end of their gap. A full disk may have refused to record it.
+  std::set<std::pair<TopicIdPartition, int64_t>> recent_attempts_;
 };
 
 }  // namespace castellan::fetcher

@@ -5,6 +5,7 @@
 
 #include "common/base/planted_fault.h"
 #include "replica/manager/context.h"
+#include "replica/manager/lifecycle/resignations.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::fetcher {
@@ -24,6 +25,7 @@ Replication::Replication(store::Context& context, store::ReplicaManager& partiti
       prefixes_(context, partitions, leaders_) {
   repairs_.on_ended = [this](Partition& partition) { follow(partition); };
   prefixes_.on_changed = repairs_.on_ended;
+  partitions.resignations().deferred_repairs().on_ended = repairs_.on_ended;
 }
 
 void Replication::on_flushed(Partition& partition) {
@@ -77,7 +79,8 @@ void Replication::follow(Partition& partition) {
     partitions_.update_resignation(partition);
   }
   const bool may_repair = !planted(Fault::repair_truncates_first) && !(planted(Fault::damaged_replica_leads) && in_isr);
-  if (may_repair && !partition.offline() && repairs_.start(partition)) return unfollow(id);
+  const bool is_deferred = partitions_.resignations().deferred_repairs().contains(partition);
+  if (may_repair && !is_deferred && !partition.offline() && repairs_.start(partition)) return unfollow(id);
   if (!partition.offline() && prefixes_.start(partition)) return unfollow(id);
   if (partition.offline() || followed_.contains(id)) return;
   add_to_fetcher(partition);

@@ -5,6 +5,9 @@
 // does not prove where the partition starts, because the end of tiering deletes the remote segments and keeps the
 // leader's local ones. Such a replica asks its leader (replica/fetcher/missing_prefixes.h).
 //
+// The file is empty, or has the log start that the end of tiering has caused and that no leader has confirmed. That
+// offset distinguishes such a start from one of retention after tiering is enabled again.
+//
 // Reactor 0. The partition has a log. An error of the disk is logged, because it must not stop a deletion that frees
 // that disk.
 
@@ -20,8 +23,11 @@ void write_offload_mark(Context& context, Partition& partition);
 // For a log that was just opened. It also marks a tiered log that an earlier release or Apache Kafka has written.
 void read_offload_mark(Context& context, Partition& partition);
 
-// The log start has risen to the first segment, and the leader's may not have.
-void note_missing_prefix(Partition& partition);
+// Tiering has ended, so the log start has risen to the first segment. The leader's may not have.
+void note_missing_prefix(Context& context, Partition& partition);
+// It precedes a rise of the log start that only the deletion of remote segments explains. It syncs the mark, because
+// nothing else would show the cause once the checkpoint has that start.
+void note_inferred_start(Context& context, Partition& partition, int64_t start);
 // The leader has no earlier record, or the log start has moved since.
 void forget_missing_prefix(Context& context, Partition& partition);
 
