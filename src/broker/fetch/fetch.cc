@@ -95,9 +95,17 @@ bool can_read(const Partition& partition, const FetchTarget& target, const Fetch
   return target.offset >= partition.log()->log_start_offset() && target.offset <= partition.log()->log_end_offset();
 }
 
+bool must_wait_at_gap(Processor& processor, const Partition& partition, int64_t offset, const log::FetchData& data, bool read_committed) {
+  const auto may_read = store::check_gap_consuming(partition, processor.image().cluster, processor.context().node_id, offset, data, read_committed);
+  if (!may_read) processor.context().lines.complain(may_read.error().message);
+  return !may_read;
+}
+
 // A failure does not end the wait of a fetch, because the client would only ask again at once.
-PartitionData read_remote(store::RemoteTier& tier, Partition& partition, const store::RemoteFetch& fetch, const FetchLimits& limits, PartitionData data, FetchResult& result) {
-  const auto read = tier.read(partition, fetch);
+PartitionData read_remote(Processor& processor, Partition& partition, const store::RemoteFetch& fetch, const FetchLimits& limits, PartitionData data, FetchResult& result) {
+  auto read = processor.broker().partitions().remote_tier()->read(partition, fetch);
+  if (read && read->is_local && must_wait_at_gap(processor, partition, fetch.offset, read->data, fetch.read_committed))
+    read = fail(ErrorCode::KAFKA_STORAGE_ERROR, "another replica may have the missing offsets");
   auto records = read ? records_of(read->data, limits, result) : unexpected(read.error());
   if (!records) {
     const ErrorCode error = records.error().code;
@@ -229,7 +237,7 @@ void read_one(Processor& processor, FetchTarget& target, const FetchLimits& limi
   if (target.is_at_end || limits.without_records) return;
   const auto most = static_cast<uint32_t>(std::min<int64_t>(target.max_bytes, room));
   if (is_remote) {
-    data = read_remote(*broker.partitions().remote_tier(), partition, {target.offset, most, limit, first, limits.read_committed}, limits, std::move(data), result);
+    data = read_remote(processor, partition, {target.offset, most, limit, first, limits.read_committed}, limits, std::move(data), result);
     return;
   }
   const bool copies = from_follower && !limits.compares;
@@ -274,13 +282,8 @@ void read_one(Processor& processor, FetchTarget& target, const FetchLimits& limi
     processor.context().lines.complain(fmt::format("{} cannot be read at {}: {}", partition.name(), target.offset, read.error().message));
     return refuse(read.error().code);
   }
-  if (!from_follower) {
-    const auto may_read = store::check_gap_consuming(partition, processor.image().cluster, processor.context().node_id, target.offset, *read, limits.read_committed);
-    if (!may_read) {
-      processor.context().lines.complain(may_read.error().message);
-      return refuse(ErrorCode::KAFKA_STORAGE_ERROR);  // Every client retries after this error.
-    }
-  }
+  if (!from_follower && must_wait_at_gap(processor, partition, target.offset, *read, limits.read_committed))
+    return refuse(ErrorCode::KAFKA_STORAGE_ERROR);  // Every client retries after this error.
   // An answer holds records of one segment only, and no more will come to this one. Where it has none, the reader would only spin.
   if (read->segment_base_offset >= 0 && log.segments().is_in_earlier_segment(target.offset, limit)) result.at_once = true;
   if (limits.read_committed && read->length > 0) {

@@ -12,13 +12,14 @@ using namespace std::chrono_literals;
 
 class MissingPrefix : public TieredTest {
  protected:
-  // Both brokers are in sync. The local log of broker 1 starts at offset 1, and that of broker 2 at offset 3.
-  void begin_with_late_follower() {
-    begin({1, 2}, {{"local.retention.bytes", "200"}}, {{"follower.fetch.last.tiered.offset.enable", "true"}});
+  // All replicas are in sync. The local log of broker 1 starts at offset 1, and that of broker 2 at offset 3.
+  void begin_with_late_follower(const std::vector<int32_t>& replicas = {1, 2}) {
+    begin(replicas, {{"local.retention.bytes", "200"}}, {{"follower.fetch.last.tiered.offset.enable", "true"}});
     leave_out(2);
     write_segments({"a", "b", "c"});
     ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1 && list_offset(1, -6) == 3; }));
-    rejoin(2);
+    cluster_->reconnect(2);
+    ASSERT_TRUE(eventually([&] { return cluster_->isr("t").size() == replicas.size(); }));
     ASSERT_EQ(log(2).segments().first_offset(), 3);
   }
   void disable_tiering() {
@@ -26,11 +27,14 @@ class MissingPrefix : public TieredTest {
     cluster_->set_config("t", "remote.storage.enable", "false");
     cluster_->run_for(20s);
   }
-  // The follower learns of the disabling too late for the leader to take its start, but stays in the ISR.
-  void begin_with_needed_follower() {
-    begin_with_late_follower();
+  // Broker 2 learns of the disabling too late for the leader to take its start. The ISR needs it: broker 3 is away.
+  void begin_with_needed_follower(const std::vector<int32_t>& replicas = {1, 2, 3},
+                                  const std::string& unclean = "false") {
+    begin_with_late_follower(replicas);
     cluster_->set_config("t", "min.insync.replicas", "2");
-    cluster_->cut_off(2);
+    cluster_->set_config("t", "unclean.leader.election.enable", unclean);
+    for (const int32_t follower : {2, 3}) cluster_->cut_off(follower);
+    cluster_->elect("t", 1, {1, 2});
     disable_tiering();
     cluster_->reconnect(2);
     ASSERT_TRUE(eventually([&] { return !cluster_->partition(2, "t").offline() && log(2).log_start_offset() == 1; }));
@@ -39,7 +43,7 @@ class MissingPrefix : public TieredTest {
     return eventually([&] {
       const auto& follower = cluster_->partition(2, "t");
       return !follower.offline() && log(2).log_start_offset() == offset && follower.damage().empty() &&
-             !follower.replica().has_resigned() && cluster_->isr("t").size() == 2;
+             !follower.replica().has_resigned() && std::ranges::count(cluster_->isr("t"), 2) == 1;
     });
   }
   void expect_after_election(const Values& values) {
@@ -80,10 +84,19 @@ TEST_F(MissingPrefix, an_in_sync_follower_that_learns_late_copies_it_when_the_mi
   cluster_->run_for(70s);
   EXPECT_FALSE(cluster_->partition(2, "t").replica().has_resigned());
   EXPECT_FALSE(cluster_->partition(2, "t").damage().empty());
-  write_segments({"d"});
-  cluster_->set_config("t", "min.insync.replicas", "1");
+  EXPECT_EQ(cluster_->produce(1, "t", "d"), ErrorCode::NONE);
+  // The leader sends no consumer to it for the gap.
+  EXPECT_EQ(cluster_->partition(1, "t").state().follower(NodeId{2})->log_start, 3);
+  cluster_->reconnect(3);
   ASSERT_TRUE(has_copied_from(1));
   EXPECT_EQ(log(2).log_end_offset(), log(1).log_end_offset());
+}
+
+TEST_F(MissingPrefix, the_copy_waits_neither_without_an_end_nor_with_unclean_elections) {
+  begin_with_needed_follower({1, 2});
+  EXPECT_TRUE(has_copied_from(1));
+  begin_with_needed_follower({1, 2, 3}, "true");
+  EXPECT_TRUE(has_copied_from(1));
 }
 
 TEST_F(MissingPrefix, the_election_of_a_follower_that_the_minimum_isr_needs_deletes_nothing) {
@@ -92,31 +105,6 @@ TEST_F(MissingPrefix, the_election_of_a_follower_that_the_minimum_isr_needs_dele
   ASSERT_TRUE(has_copied_from(1));  // It resigns, although the ISR then falls below its minimum.
   EXPECT_EQ(log(1).log_start_offset(), 1);
   expect_after_election({"b", "c", "-"});
-}
-
-TEST_F(MissingPrefix, a_restart_after_tiering_is_enabled_again_forgets_nothing) {
-  for (const bool sees_disabling : {true, false}) {
-    begin_with_late_follower();
-    leave_out(2);
-    if (!sees_disabling) cluster_->withhold_metadata(2);
-    disable_tiering();
-    cluster_->set_config("t", "remote.log.copy.disable", "true");
-    cluster_->set_config("t", "local.retention.bytes", "-1");
-    cluster_->set_config("t", "remote.storage.enable", "true");
-    if (!sees_disabling) {
-      // The follower reads the catalog, but has no leader to ask.
-      cluster_->elect("t", -1, {1});
-      cluster_->release_metadata(2);
-      cluster_->reconnect(2);
-    }
-    cluster_->run_for(70s);
-    ASSERT_EQ(log(2).log_start_offset(), 3) << sees_disabling;
-    cluster_->restart(2, [] {});
-    cluster_->reconnect(2);
-    cluster_->elect("t", 1, {1});
-    ASSERT_TRUE(has_copied_from(1)) << sees_disabling;
-    expect_after_election({"b", "c", "-"});
-  }
 }
 
 TEST_F(MissingPrefix, it_begins_at_the_leader_start) {
@@ -174,15 +162,20 @@ TEST_F(MissingPrefix, a_follower_that_has_missed_the_whole_time_without_tiering_
 }
 
 TEST_F(MissingPrefix, it_is_copied_from_the_remote_tier_if_the_leader_has_offloaded_it_again) {
-  begin_with_late_follower();
-  leave_out(2);
-  disable_tiering();
-  cluster_->set_config("t", "local.retention.bytes", "1");
-  cluster_->set_config("t", "remote.storage.enable", "true");
-  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
-  cluster_->reconnect(2);
-  ASSERT_TRUE(has_copied_from(1));
-  expect_after_election({"b", "c", "-"});
+  // A restart removes the leader epochs before the log start.
+  for (const bool restarts : {false, true}) {
+    begin_with_late_follower();
+    leave_out(2);
+    disable_tiering();
+    cluster_->set_config("t", "local.retention.bytes", "1");
+    cluster_->set_config("t", "remote.storage.enable", "true");
+    ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+    cluster_->run_for(70s);
+    if (restarts) cluster_->restart(2, [] {});
+    cluster_->reconnect(2);
+    ASSERT_TRUE(has_copied_from(1)) << restarts;
+    expect_after_election({"b", "c", "-"});
+  }
 }
 
 TEST_F(MissingPrefix, what_the_own_retention_has_deleted_is_not_copied_after_a_restart) {
@@ -242,6 +235,35 @@ TEST_F(MissingPrefix, a_full_disk_only_delays_the_copy) {
     EXPECT_LE(cluster_->partition(2, "t").log_id().number - opened_before, 3U) << file;
     cluster_->disk(2).fail_when(nullptr);
     ASSERT_TRUE(has_copied_from(1)) << file;
+    expect_after_election({"b", "c", "-"});
+  }
+}
+
+TEST_F(MissingPrefix, a_restart_after_tiering_is_enabled_again_forgets_nothing) {
+  enum class Source : uint8_t { running_broker, start_of_broker, catalog };
+  for (const Source source : {Source::running_broker, Source::start_of_broker, Source::catalog}) {
+    SCOPED_TRACE(static_cast<int>(source));
+    begin_with_late_follower();
+    leave_out(2);
+    if (source != Source::running_broker) cluster_->withhold_metadata(2);
+    disable_tiering();
+    cluster_->elect("t", -1, {1});  // The follower has no leader to ask.
+    if (source == Source::start_of_broker) cluster_->restart(2, [] {});
+    if (source != Source::catalog) {
+      cluster_->release_metadata(2);
+      cluster_->reconnect(2);
+    }
+    cluster_->run_for(70s);
+    cluster_->set_config("t", "remote.log.copy.disable", "true");
+    cluster_->set_config("t", "local.retention.bytes", "-1");
+    cluster_->set_config("t", "remote.storage.enable", "true");
+    cluster_->release_metadata(2);
+    cluster_->reconnect(2);
+    cluster_->run_for(70s);
+    ASSERT_EQ(log(2).log_start_offset(), 3);
+    cluster_->restart(2, [] {});
+    cluster_->elect("t", 1, {1});
+    ASSERT_TRUE(has_copied_from(1));
     expect_after_election({"b", "c", "-"});
   }
 }

@@ -136,6 +136,23 @@ TEST_F(TieredDamage, a_follower_gets_the_remote_copy_of_a_segment_that_its_leade
   EXPECT_EQ(cluster_->values(2, "t"), (Values{"a", "b", "c", "-"}));
 }
 
+TEST_F(TieredDamage, a_consumer_waits_at_a_lost_segment_that_only_another_replica_has) {
+  begin({1, 2}, {{"local.retention.bytes", "-1"}, {"remote.log.copy.disable", "true"}});
+  write_segments({"a", "b", "c"});
+  cluster_->run_for(5s);
+  leave_out(2);
+  cluster_->restart(1, [&] { ASSERT_TRUE(cluster_->disk(1).remove(segment_path(1))); });
+  cluster_->elect("t", 1, {1});
+  cluster_->run_for(5s);
+  EXPECT_EQ(values_of(fetch_at(1, 0)), Values{"a"});
+  EXPECT_EQ(fetch_at(1, 1).responses.at(0).partitions.at(0).error_code,
+            std::to_underlying(ErrorCode::KAFKA_STORAGE_ERROR));
+  cluster_->reconnect(2);
+  ASSERT_TRUE(eventually(
+      [&] { return !cluster_->partition(1, "t").offline() && cluster_->partition(1, "t").damage().empty(); }));
+  EXPECT_EQ(consume(leader()), (Values{"a", "b", "c", "-"}));
+}
+
 TEST_F(TieredDamage, a_follower_does_not_wait_for_a_segment_that_both_tiers_have_lost) {
   begin({1, 2}, {{"local.retention.bytes", "-1"}});
   leave_out(2);

@@ -64,6 +64,7 @@ Result<BatchRange> read_batch_range(log::Log& log, const share::SharePartition& 
   } else if (auto read =
                  limits.read_remote({offset, limits.bytes, end, limits.one_batch_at_least, limits.read_committed})) {
     stretch.data = std::move(read->data);
+    stretch.is_local = read->is_local;
     aborted = std::move(read->aborted);
   } else {
     stretch.remote_error = std::move(read).error();

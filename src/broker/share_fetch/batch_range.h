@@ -20,6 +20,7 @@ struct BatchRange {
   std::vector<uint64_t> positions;    // the start of each batch, and the end of the last
   int64_t available = 0;              // records in them that nobody holds or is done with
   bool is_final = false;              // waiting would add nothing to it
+  bool is_local = true;               // `data` is not from a remote segment
   std::optional<Error> remote_error;  // The remote tier has failed, or is still loading the batches.
 
   int64_t bytes() const { return batches.empty() ? 0 : static_cast<int64_t>(positions.back() - positions.front()); }

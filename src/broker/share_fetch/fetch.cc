@@ -139,7 +139,8 @@ class WaitingShareFetch : public store::Waiting {
                                          }});
       if (!target.stretch && target.stretch.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return;  // cold
       if (!target.stretch) continue;
-      if (must_wait_at_gap(**partition, *queue, target.stretch->data)) target.stretch = BatchRange{};
+      if (target.stretch->is_local && must_wait_at_gap(**partition, *queue, target.stretch->data))
+        target.stretch = BatchRange{};
       if (const auto& error = target.stretch->remote_error; error && error->code == ErrorCode::CORRUPT_MESSAGE)
         target.error = Error{error->code, "The partition cannot be read; the broker's log says why."};
       records -= target.stretch->available;
@@ -151,7 +152,7 @@ class WaitingShareFetch : public store::Waiting {
   // The group would archive the missing offsets.
   bool must_wait_at_gap(store::Partition& partition, SharePartitionLeader& queue, const log::FetchData& data) {
     const int64_t offset = queue.partition()->next_offset().value_or(INT64_MAX);
-    if (data.length == 0 || offset < store::remote_read_end(*partition.log())) return false;
+    if (data.length == 0) return false;
     store::Context& context = surroundings_.context;
     const auto may_read = store::check_gap_consuming(partition, context.image().cluster, context.node_id, offset, data,
                                                      queue.settings().read_committed);

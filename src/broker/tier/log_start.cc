@@ -9,6 +9,7 @@
 #include "remote/catalog/log_start.h"
 #include "remote/catalog/retention.h"
 #include "replica/manager/offload_mark.h"
+#include "replica/manager/recovery/gap_copying.h"
 
 namespace castellan::tier {
 
@@ -54,13 +55,15 @@ Result<void> restore_epochs(Services& services, Partition& partition) {
   log::Log& log = *partition.log();
   const auto& entries = log.leader_epochs().entries();
   const log::EpochEntry known = entries.empty() ? log::EpochEntry{INT32_MAX, log.local().start_offset()} : entries[0];
+  // The repair of a gap at the local start may need the remote tier, and thus the epochs of those offsets.
+  const int64_t local_start = log.local().start_offset();
   const int64_t unknown_end = std::min(planted(Fault::retention_before_catalog_loaded) ? INT64_MAX : known.start_offset,
-                                       log.local().start_offset());
+                                       store::end_of_gap_at(partition, local_start).value_or(local_start));
   if (unknown_end <= log.log_start_offset()) return {};
   const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
   if (!segments.has_finished_between(log.log_start_offset(), unknown_end)) {
     // The checkpoint is from before the topic was tiered, when the first segment showed the log start.
-    return raise_log_start(services, partition, unknown_end,
+    return raise_log_start(services, partition, std::min(unknown_end, local_start),
                            "neither its leader epochs nor the remote tier begin earlier");
   }
   const SegmentPtr source = segment_before(segments, known);

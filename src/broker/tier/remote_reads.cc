@@ -155,6 +155,7 @@ Result<store::RemoteRecords> RemoteReads::read_records(Partition& partition, con
     return records;
   }
   const int64_t from = std::max(fetch.offset, log.local().start_offset());
+  records.is_local = true;
   TRY(records.data, log.read(from, fetch.max_bytes, fetch.limit, fetch.min_one_batch));
   if (fetch.read_committed) {
     TRY(records.aborted, log.aborted_transactions(from, records.data));

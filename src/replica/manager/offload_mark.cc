@@ -62,10 +62,11 @@ void read_offload_mark(Context& context, Partition& partition) {
     return;
   }
   if (log.local().has_remote_prefix()) return;
-  // Retention may have moved the start of a tiered log, and an unclean leader may not know that yet.
   const auto text = context.files.read_file(path);
-  if (!log.config().is_tiered || (text && parse_number<int64_t>(as_text(*text)) == log.log_start_offset()))
-    set_missing_prefix(partition, log.log_start_offset());
+  const bool has_start = text && parse_number<int64_t>(as_text(*text)) == log.log_start_offset();
+  if (has_start) set_missing_prefix(partition, log.log_start_offset());
+  // Retention may have moved the start of a tiered log, and an unclean leader may not know that yet.
+  else if (!log.config().is_tiered) note_missing_prefix(context, partition);
 }
 
 void note_missing_prefix(Context& context, Partition& partition) {

@@ -27,6 +27,7 @@ struct RemoteFetch {
 struct RemoteRecords {
   log::FetchData data;
   std::vector<log::AbortedTransaction> aborted;
+  bool is_local = false;  // No remote segment has the offset, so the read may have passed a gap of the local log.
 };
 
 // Batches of one remote segment that take the place of damaged local ones.

@@ -2,8 +2,8 @@
 // Castellan authors
 
 // A follower leaves the ISR for a repair. The copy of a missing prefix (replica/fetcher/missing_prefixes.h) is not
-// urgent, so it waits while min.insync.replicas needs that follower. The gap is on disk meanwhile. If the replica is
-// elected, it therefore resigns like any leader with a gap, and no other replica deletes those records.
+// urgent, so it waits while min.insync.replicas needs that follower in place of another one. The gap is on disk
+// meanwhile. If the replica is elected, it resigns like any leader with a gap, and no replica deletes those records.
 //
 // Owner: Resignations. Reactor 0. A restart ends each deferral, because the replica has then left the ISR.
 

@@ -80,4 +80,11 @@ Result<void> check_gap_consuming(const Partition& partition, const image::Cluste
   return {};
 }
 
+std::optional<int64_t> end_of_gap_at(const Partition& partition, int64_t offset) {
+  for (const log::DamagedRange& range : partition.damage()) {
+    if (range.is_gap() && range.overlaps(offset, offset + 1)) return range.end_offset;
+  }
+  return std::nullopt;
+}
+
 }  // namespace castellan::store

@@ -23,4 +23,7 @@ Result<void> check_gap_copying(Partition& partition, const image::Cluster& clust
 Result<void> check_gap_consuming(const Partition& partition, const image::Cluster& cluster, NodeId self, int64_t offset,
                                  const log::FetchData& data, bool read_committed);
 
+// The end of the gap that contains this offset, if there is one.
+std::optional<int64_t> end_of_gap_at(const Partition& partition, int64_t offset);
+
 }  // namespace castellan::store
