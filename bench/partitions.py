@@ -8,6 +8,7 @@
 record  The CPU time of one acks=all record at a time, each to another partition, and the cost of an idle node.
         BENCH_SIZES has the numbers of partitions. Apache Kafka runs with the middle one.
 large   Castellan alone, and only if it is named: BENCH_LARGE partitions, and a rolling restart under load.
+        With BENCH_BASELINE, that build runs afterwards, and the restarts are compared.
 """
 
 import contextlib
@@ -42,6 +43,7 @@ STRIDE = 7919  # a prime, so that successive records go to partitions that are f
 DELIVERY_TIMEOUT = 120  # the default of Apache Kafka's producer
 CHECKPOINT_INTERVAL = 60  # of recovery points. That pass visits every partition.
 SHUTDOWN_LINES = ("is stopping", "controlled shutdown", "has not let broker", "is fenced", "is unfenced")
+SLOWEST_WRITE = "slowest write of the rolling restart"
 UNITS = {"CPU time of a record": "ms", "CPU of an idle node": "%", "memory of a node": "MiB"}
 
 
@@ -196,10 +198,11 @@ def restart(cluster: Cluster, node: Node, size: int) -> dict[str, float]:
     }
 
 
-def large(targets: Targets) -> None:
-    print(f"\nCastellan with {LARGE} partitions and three replicas", flush=True)
+def measure_large(kind: str, targets: Targets) -> dict[str, float]:
+    """Returns the times of the rolling restart, in seconds."""
+    print(f"\n{kind.capitalize()} with {LARGE} partitions and three replicas", flush=True)
     keys: list[Key] = []
-    with cluster_of("castellan") as cluster:
+    with cluster_of(kind) as cluster:
         empty, begun = heap_bytes(cluster), time.monotonic()
         grow(cluster, keys, LARGE)
         print(f"  created, with one record in each, in {time.monotonic() - begun:.0f} s", flush=True)
@@ -213,15 +216,27 @@ def large(targets: Targets) -> None:
         load.stopping.set()
         load.join()
         print(f"  {len(load.waits)} records during the restarts; the longest wait was {max(load.waits):.1f} s")
-        for question in restarts[0]:
-            add_row(question, "s", {"castellan": statistics.median(times[question] for times in restarts)})
-        add_row("slowest write of the rolling restart", "s", {"castellan": max(load.waits)})
         targets.at_most("records that were not acknowledged", load.failed, 0)
         lines = sorted(line for node in cluster.nodes for line in node.log_text().splitlines())
         expired = sum("is fenced: its session" in line for line in lines)
         targets.at_most("sessions of brokers that have expired", expired, 0)
         if expired:
             print(*(line for line in lines if any(words in line for words in SHUTDOWN_LINES)), sep="\n")
+    medians = {question: statistics.median(times[question] for times in restarts) for question in restarts[0]}
+    return medians | {SLOWEST_WRITE: max(load.waits)}
+
+
+def large(targets: Targets) -> None:
+    ours = measure_large("castellan", targets)
+    for question, seconds in ours.items():
+        add_row(question, "s", {"castellan": seconds})
+    if "baseline" not in KINDS:
+        return
+    baseline = measure_large("baseline", Targets())  # Its misses do not count.
+    print("\nThe rolling restart, in seconds")
+    for question, seconds in ours.items():
+        ratio = seconds / baseline[question]
+        print(f"  {question:44} baseline {baseline[question]:8.1f} castellan {seconds:8.1f}, ratio {ratio:.2f}")
 
 
 def main() -> int:
