@@ -14,7 +14,7 @@ class MissingPrefix : public TieredTest {
  protected:
   // All replicas are in sync. The local log of broker 1 starts at offset 1, and that of broker 2 at offset 3.
   void begin_with_late_follower(const std::vector<int32_t>& replicas = {1, 2}) {
-    begin(replicas, {{"local.retention.bytes", "200"}}, {{"follower.fetch.last.tiered.offset.enable", "true"}});
+    begin(replicas, {{"local.retention.bytes", "200"}}, broker_settings_);
     leave_out(2);
     write_segments({"a", "b", "c"});
     ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1 && list_offset(1, -6) == 3; }));
@@ -52,6 +52,8 @@ class MissingPrefix : public TieredTest {
     EXPECT_EQ(consume(2), values);
     EXPECT_EQ(log(1).log_start_offset(), log(2).log_start_offset());
   }
+
+  config::ConfigMap broker_settings_{{"follower.fetch.last.tiered.offset.enable", "true"}};
 };
 
 TEST_F(MissingPrefix, a_follower_outside_the_isr_copies_it) {
@@ -85,17 +87,20 @@ TEST_F(MissingPrefix, an_in_sync_follower_that_learns_late_copies_it_when_the_mi
   EXPECT_FALSE(cluster_->partition(2, "t").replica().has_resigned());
   EXPECT_FALSE(cluster_->partition(2, "t").damage().empty());
   EXPECT_EQ(cluster_->produce(1, "t", "d"), ErrorCode::NONE);
-  // The leader sends no consumer to it for the gap.
-  EXPECT_EQ(cluster_->partition(1, "t").state().follower(NodeId{2})->log_start, 3);
+  // DeleteRecords relies on this report, so it is the stored start and not the end of the gap.
+  EXPECT_EQ(cluster_->partition(1, "t").state().follower(NodeId{2})->log_start, 1);
   cluster_->reconnect(3);
   ASSERT_TRUE(has_copied_from(1));
   EXPECT_EQ(log(2).log_end_offset(), log(1).log_end_offset());
 }
 
-TEST_F(MissingPrefix, the_copy_waits_neither_without_an_end_nor_with_unclean_elections) {
+TEST_F(MissingPrefix, the_copy_does_not_wait_without_an_end_or_where_consumers_meet_the_gap) {
   begin_with_needed_follower({1, 2});
   EXPECT_TRUE(has_copied_from(1));
   begin_with_needed_follower({1, 2, 3}, "true");
+  EXPECT_TRUE(has_copied_from(1));
+  broker_settings_["replica.selector.class"] = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+  begin_with_needed_follower();
   EXPECT_TRUE(has_copied_from(1));
 }
 

@@ -96,11 +96,16 @@ Result<void> reconcile_log_start(Services& services, Partition& partition) {
   const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
   const int64_t recorded = catalog::recorded_start(segments, history_of(log), log.local().start_offset());
   const int64_t deleted = catalog::start_after_deletions(segments, history_of(log), log.local().start_offset());
+  constexpr std::string_view why = "a leader has deleted the records before it";
+  if (deleted <= std::max(recorded, log.log_start_offset()) || deleted != log.segments().first_offset())
+    return raise_log_start(services, partition, std::max(recorded, deleted), why);
   // The end of tiering deletes remote segments whose records the leader may still have.
-  if (deleted > std::max(recorded, log.log_start_offset()))
-    store::note_inferred_start(services.context, partition, deleted);
-  return raise_log_start(services, partition, std::max(recorded, deleted),
-                         "a leader has deleted the records before it");
+  const auto raise = [&services, deleted, why](Partition& same) {
+    if (same.log()->segments().first_offset() == deleted && raise_log_start(services, same, deleted, why))
+      services.visit_after(same.id(), {});
+  };
+  store::note_inferred_start(services.context, partition, services.scope_of(partition).bind(raise));
+  return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the new log start is being recorded");
 }
 
 // The writer of a valid segment had this log's history up to the segment's end. So its epochs describe this log too.

@@ -15,7 +15,6 @@
 #include "replica/fetcher/metrics.h"
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/resignations.h"
-#include "replica/manager/recovery/gap_copying.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::fetcher {
@@ -129,15 +128,12 @@ int32_t Fetcher::last_fetched_epoch(const Partition& partition) {
 partition::FetchPosition Fetcher::position_of(Partition& partition) const {
   const auto& log = *partition.log();
   const auto* directory = partitions_.directories().by_path(partition.directory());
-  return {
-      .offset = log.log_end_offset(),
-      .leader_epoch = partition.leader_epoch(),
-      .last_fetched_epoch = last_fetched_epoch(partition),
-      // The leader must not send consumers here for the offsets of a gap.
-      .log_start_offset =
-          store::end_of_gap_at(partition, partition.log()->log_start_offset()).value_or(partition.stored_log_start()),
-      .max_bytes = static_cast<int32_t>(context_.server().values.integer("replica.fetch.max.bytes")),
-      .directory = directory ? directory->id.value : Uuid{}};
+  return {.offset = log.log_end_offset(),
+          .leader_epoch = partition.leader_epoch(),
+          .last_fetched_epoch = last_fetched_epoch(partition),
+          .log_start_offset = partition.stored_log_start(),
+          .max_bytes = static_cast<int32_t>(context_.server().values.integer("replica.fetch.max.bytes")),
+          .directory = directory ? directory->id.value : Uuid{}};
 }
 
 // Many partitions get a new leader together: they are asked for together.

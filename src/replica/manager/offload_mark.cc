@@ -16,20 +16,21 @@ std::string offload_mark_path(const Partition& partition) {
   return partition.log()->folder().path("castellan.offloaded");
 }
 
-// The width is fixed, so that the offset replaces an earlier one whole.
-Result<void> write_mark(io::FileSystem& files, const Partition& partition, std::optional<int64_t> unconfirmed_start) {
-  TRY(const auto file, files.open(offload_mark_path(partition), io::OpenMode::create));
-  if (!unconfirmed_start) return {};
-  return file->write_at(0, as_bytes(fmt::format("{:020}", *unconfirmed_start)));
-}
-
-Result<void> sync_mark(io::FileSystem& files, const std::string& path) {
-  TRY(const auto file, files.open(path, io::OpenMode::read_write));
-  return file->sync();
-}
-
 void warn_if_failed(const Result<void>& result) {
   if (!result) logging::server.warn("{}", result.error().message);
+}
+
+// The width is fixed, so that the offset replaces an earlier one whole.
+void store_start(Context& context, Partition& partition, int64_t start, std::function<void()> then) {
+  const std::string path = offload_mark_path(partition);
+  const auto file = context.files.open(path, io::OpenMode::create);
+  warn_if_failed(file ? (*file)->write_at(0, as_bytes(fmt::format("{:020}", start))) : unexpected(file.error()));
+  context.workers_for(partition.log()->folder().directory(), DiskWork::background_sync)
+      .run([&context, path, then = std::move(then), lease = partition.lease_folder()]() mutable {
+        // A leader may have confirmed the start meanwhile, which removes the file.
+        if (const auto same = context.files.open(path, io::OpenMode::read_write)) warn_if_failed((*same)->sync());
+        context.loop.post([then = std::move(then), lease = std::move(lease)] { then(); });
+      });
 }
 
 // Only a log that starts at its first segment can get a gap before that segment.
@@ -42,14 +43,9 @@ void set_missing_prefix(Partition& partition, int64_t start) {
 
 void write_offload_mark(Context& context, Partition& partition) {
   partition.log()->folder().note_changed_names();
-  const auto start = partition.missing_prefix().transform([](MissingPrefix prefix) { return prefix.end; });
-  warn_if_failed(write_mark(context.files, partition, start));
-  if (!start) return;
-  const auto sync = [&files = context.files, path = offload_mark_path(partition), lease = partition.lease_folder()] {
-    // A leader may have confirmed the start meanwhile, which removes the file.
-    if (const auto synced = sync_mark(files, path); !synced && files.exists(path)) warn_if_failed(synced);
-  };
-  context.workers_for(partition.log()->folder().directory(), DiskWork::background_sync).run(sync);
+  if (const auto prefix = partition.missing_prefix()) return store_start(context, partition, prefix->end, [] {});
+  if (const auto created = context.files.open(offload_mark_path(partition), io::OpenMode::create); !created)
+    logging::server.warn("{}", created.error().message);
 }
 
 void read_offload_mark(Context& context, Partition& partition) {
@@ -75,11 +71,10 @@ void note_missing_prefix(Context& context, Partition& partition) {
     write_offload_mark(context, partition);
 }
 
-void note_inferred_start(Context& context, Partition& partition, int64_t start) {
-  if (start != partition.log()->segments().first_offset()) return;
+void note_inferred_start(Context& context, Partition& partition, std::function<void()> then) {
+  const int64_t start = partition.log()->segments().first_offset();
   set_missing_prefix(partition, start);
-  const auto written = write_mark(context.files, partition, start);
-  warn_if_failed(written ? sync_mark(context.files, offload_mark_path(partition)) : written);
+  store_start(context, partition, start, std::move(then));
 }
 
 void forget_missing_prefix(Context& context, Partition& partition) {

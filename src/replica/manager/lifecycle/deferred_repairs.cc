@@ -22,10 +22,11 @@ bool can_leave_at_once(const Partition& partition, NodeId self) {
   return std::ssize(isr) - leaving >= partition.config().min_insync_replicas;
 }
 
-// The wait must have an end. With unclean elections, consumers and followers would not wait at the gap of a leader.
-bool may_defer(const Partition& partition) {
+// The wait must have an end, and no consumer may suffer from the gap. With unclean elections, consumers do not wait at
+// the gap of a leader. A leader that selects replicas by rack sends them to the gap of a follower.
+bool may_defer(const Context& context, const Partition& partition) {
   return std::ssize(partition.metadata().replicas()) > partition.config().min_insync_replicas &&
-         !partition.config().unclean_leader_election_enable;
+         !partition.config().unclean_leader_election_enable && !context.static_server().selects_replicas_by_rack();
 }
 
 }  // namespace
@@ -36,7 +37,7 @@ bool can_be_spared(const Partition& partition, NodeId replica) {
 }
 
 void DeferredRepairs::add(const Partition& partition, int64_t gap_end) {
-  if (!may_defer(partition) || can_leave_at_once(partition, context_.node_id)) return;
+  if (!may_defer(context_, partition) || can_leave_at_once(partition, context_.node_id)) return;
   logging::server.warn("{}: the copy waits until the ISR has min.insync.replicas={} members without this replica",
                        partition.name(), partition.config().min_insync_replicas);
   deferrals_[partition.id()] = std::make_shared<Deferral>(gap_end);
@@ -45,7 +46,8 @@ void DeferredRepairs::add(const Partition& partition, int64_t gap_end) {
 
 bool DeferredRepairs::contains(const Partition& partition) const {
   const auto deferral = deferrals_.find(partition.id());
-  if (deferral == deferrals_.end() || partition.leader() == context_.node_id || !may_defer(partition)) return false;
+  if (deferral == deferrals_.end() || partition.leader() == context_.node_id || !may_defer(context_, partition))
+    return false;
   if (partition.replica().has_resigned() || !image::contains(partition.metadata().isr(), context_.node_id))
     return false;
   const auto damage = partition.damage();
