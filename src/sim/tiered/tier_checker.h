@@ -33,7 +33,8 @@ class TierChecker {
   std::string pending_cleanup();
   // All replicas are about to lose their disks. It records the holes of the bucket that only those disks cover.
   void lose_local_copies(const TopicPartition& name);
-  // The operator's step for each partition whose last segment the store has really lost. False if there is none.
+  // The operator's step for each partition whose last segment the store has really lost, or that has only manifests of
+  // deleted segments. False if there is none.
   bool give_up_lost_segments();
 
   TierReader reader;

@@ -100,6 +100,19 @@ std::optional<catalog::RemoteSegment> latest_upload(Cluster& cluster, const Buck
   return latest;
 }
 
+// A manifest can reach the store after its segment's deletion. If the partition has no other one and the catalog is
+// lost, a leader cannot tell that from a half-copied bucket, and waits.
+bool remove_lone_late_manifests(Bucket& bucket, const std::string& folder) {
+  std::vector<std::string> late;
+  for (const auto& [key, bytes] : bucket.contents.objects) {
+    if (!key.starts_with(folder) || !key.ends_with(".rsm-manifest")) continue;
+    if (!bucket.written_late.contains(key) || !bucket.removed.contains(key)) return false;
+    late.push_back(key);
+  }
+  for (const std::string& key : late) bucket.contents.objects.erase(key);
+  return !late.empty();
+}
+
 }  // namespace
 
 std::string TierChecker::pending_cleanup() {
@@ -127,8 +140,14 @@ std::string TierChecker::pending_local_retention(const TopicPartition& name) {
 
 bool TierChecker::give_up_lost_segments() {
   std::set<std::string> topics;
+  bool has_removed = false;
   for (const auto& [name, remote] : remote_) {
     const TopicIdPartition id{cluster_.image()->topics.by_name(name.topic)->id, name.index};
+    const std::string folder = fmt::format("{}{}/", Bucket::key_prefix, objects::partition_folder(name.topic, id));
+    if (remove_lone_late_manifests(environment_.bucket, folder)) {
+      if (environment_.trace) environment_.trace("operator: removes the manifests of deleted segments in {}", folder);
+      has_removed = true;
+    }
     const auto latest = latest_upload(cluster_, environment_.bucket, id);
     if (latest && lacks_object(environment_.bucket, *latest)) topics.insert(name.topic);
   }
@@ -137,7 +156,7 @@ bool TierChecker::give_up_lost_segments() {
     environment_.run_until([this] { return workloads_.admin.idle(); }, std::chrono::seconds(30));
     workloads_.admin.configure(topic, {{"unclean.leader.election.enable", "true"}}, [] {});
   }
-  return !topics.empty();
+  return has_removed || !topics.empty();
 }
 
 std::string TierChecker::orphan() {
