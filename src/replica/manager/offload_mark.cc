@@ -22,14 +22,13 @@ void warn_if_failed(const Result<void>& result) {
 
 // The width is fixed, so that the offset replaces an earlier one whole.
 void store_start(Context& context, Partition& partition, int64_t start, std::function<void()> then) {
-  const std::string path = offload_mark_path(partition);
-  const auto file = context.files.open(path, io::OpenMode::create);
-  warn_if_failed(file ? (*file)->write_at(0, as_bytes(fmt::format("{:020}", start))) : unexpected(file.error()));
+  auto opened = context.files.open(offload_mark_path(partition), io::OpenMode::create);
+  warn_if_failed(opened ? (*opened)->write_at(0, as_bytes(fmt::format("{:020}", start))) : unexpected(opened.error()));
+  const std::shared_ptr<io::File> file = std::move(opened).value_or(nullptr);
   context.workers_for(partition.log()->folder().directory(), DiskWork::background_sync)
-      .run([&context, path, then = std::move(then), lease = partition.lease_folder()]() mutable {
-        // A leader may have confirmed the start meanwhile, which removes the file.
-        if (const auto same = context.files.open(path, io::OpenMode::read_write)) warn_if_failed((*same)->sync());
-        context.loop.post([then = std::move(then), lease = std::move(lease)] { then(); });
+      .run([&loop = context.loop, file, then = std::move(then), lease = partition.lease_folder()]() mutable {
+        if (file) warn_if_failed(file->sync());
+        loop.post([then = std::move(then), lease = std::move(lease)] { then(); });
       });
 }
 

@@ -28,7 +28,7 @@ void read_offload_mark(Context& context, Partition& partition);
 // Tiering has ended, so the log start has risen to the first segment. The leader's may not have.
 void note_missing_prefix(Context& context, Partition& partition);
 // The log start is to rise to the first segment, and only the deletion of remote segments explains that. Nothing else
-// would show the cause once the checkpoint has that start. So `then` raises it after the mark is synced.
+// would show the cause once the checkpoint has that start. So `then` raises it after the sync of the mark has ended.
 void note_inferred_start(Context& context, Partition& partition, std::function<void()> then);
 // The leader has no earlier record, or the log start has moved since.
 void forget_missing_prefix(Context& context, Partition& partition);

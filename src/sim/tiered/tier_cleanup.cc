@@ -107,6 +107,7 @@ bool remove_lone_late_manifests(Bucket& bucket, const std::string& folder) {
   for (const auto& [key, bytes] : bucket.contents.objects) {
     if (!key.starts_with(folder) || !key.ends_with(".rsm-manifest")) continue;
     if (!bucket.written_late.contains(key) || !bucket.removed.contains(key)) return false;
+    if (bucket.contents.objects.contains(key.substr(0, key.rfind('.')) + ".log")) return false;
     late.push_back(key);
   }
   for (const std::string& key : late) bucket.contents.objects.erase(key);
