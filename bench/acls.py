@@ -11,6 +11,7 @@ import sys
 from figures import PRESET, ROOT, load
 from lib import acls
 from lib.node import Node
+from results import report
 
 REQUESTS = 5000
 
@@ -35,23 +36,17 @@ def instructions(with_acls: bool) -> dict[str, float]:
         return counted
 
 
-def within(question: str, value: float, unit: str, aim: float) -> bool:
-    print(f"  {question:60} {value:10.2f} {unit:2} (aim {aim}: {'met' if value <= aim else 'MISSED'})", flush=True)
-    return value <= aim
-
-
 print("\nACLs")
 index = json.loads(subprocess.check_output([ROOT / "build" / PRESET / "bench_acl_index"]))
 for question, value, unit in (
-    ("a question to 100,000 ACLs, 1,000 of them in use", index["some_ns"], "ns"),
+    ("a lookup in 100,000 ACLs, 1,000 of them in use", index["some_ns"], "ns"),
     ("the same, all of them in turn", index["all_ns"], "ns"),
     ("one changed ACL, of the time to index all", 100 * index["change_ns"] / index["build_ns"], "%"),
 ):
-    print(f"  {question:60} {value:10.2f} {unit}", flush=True)
+    report(question, value, unit)
 met = []
 plain, guarded = instructions(False), instructions(True)
 for verb, count in plain.items():
-    met.append(
-        within(f"{verb}: {count:.0f} instructions, and with ACLs more by", 100 * (guarded[verb] / count - 1), "%", 3)
-    )
+    report(f"a small {verb} without an authorizer", count, "instructions")
+    met.append(report(f"a small {verb}: added by ACLs", 100 * (guarded[verb] / count - 1), "%", 3))
 sys.exit(0 if all(met) else 1)

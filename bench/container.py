@@ -11,6 +11,7 @@ from datetime import datetime, timezone
 
 from figures import rounds
 from lib import containers
+from results import report
 
 MEGABYTES_AIM, MILLISECONDS_AIM = 40, 100
 
@@ -46,6 +47,5 @@ except unittest.SkipTest as reason:
 with tempfile.TemporaryDirectory() as folder:
     figures = measure(containers.Image(containers.build("image", folder), folder))
 print("\nthe container image")
-for question, value, aim in figures:
-    print(f"  {question:44} {value:6.1f} (aim under {aim}: {'met' if value < aim else 'MISSED'})")
-sys.exit(any(value >= aim for _, value, aim in figures))
+met = [report(question, value, "", aim) for question, value, aim in figures]
+sys.exit(0 if all(met) else 1)

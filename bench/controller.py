@@ -18,6 +18,7 @@ from large_quorum import TOPIC_SIZE, SimulatedBroker, start_brokers, start_contr
 from lib.messages import ask
 from lib.node import wait_until
 from lib.quorum import Controller
+from results import report
 
 PARTITIONS = int(os.environ.get("BENCH_PARTITIONS", "2000000"))
 TIMEOUT = 300
@@ -46,14 +47,6 @@ def delete_topics(active: Controller) -> None:
         response = ask(connection, "DeleteTopics", 5, TopicNames=names, TimeoutMs=1000 * TIMEOUT)
     if errors := {topic["ErrorCode"] for topic in response["Responses"]} - {0}:
         sys.exit(f"DeleteTopics has failed with the error codes {errors}")
-
-
-def report(name: str, value: float, unit: str, limit: float | None = None) -> bool:
-    """Returns whether the aim is met."""
-    is_met = limit is None or value <= limit
-    aim = "" if limit is None else f" (aim {limit:g}: {'met' if is_met else 'MISSED'})"
-    print(f"  {name:58} {value:8.2f} {unit}{aim}", flush=True)
-    return is_met
 
 
 def main() -> int:

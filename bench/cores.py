@@ -19,6 +19,7 @@ from typing import Any
 
 from figures import KINDS, PRESET, ROOT, Cluster, Figures, Node, cluster_of, rounds
 from lib import secure, wire
+from results import report
 
 SECONDS = float(os.environ.get("BENCH_SECONDS", "2"))
 CONNECTIONS = 8
@@ -130,8 +131,9 @@ def serial() -> bool:
     """Both ratios bound the speed-up on a larger machine. Timing the locks costs CPU, so they have separate runs."""
     with tempfile.TemporaryDirectory(prefix="castellan-locks-") as folder:
         thread, lock = total_to_busiest(None), total_to_busiest(f"{folder}/node")
-    print(f"8 reactors, 64 connections a node, 3 replicas: {thread:.1f} times the busiest thread's CPU (aim 6)")
-    print(f"8 reactors, 64 connections a node, 3 replicas: {lock:.1f} times the busiest lock's hold time (aim 6)")
+    print("8 reactors, 64 connections a node, 3 replicas (aim: at least 6 each)")
+    report("CPU time of a node, divided by that of its busiest thread", thread, "")
+    report("the same, divided by the hold time of its busiest lock", lock, "")
     return min(thread, lock) >= 6
 
 
@@ -153,7 +155,9 @@ def recovery() -> bool:
                 node.properties["num.recovery.threads.per.data.dir"] = str(threads)
                 times.append(node.start(timeout=300).seconds_to_ready)
     one, two = (statistics.median(times) for times in seconds.values())
-    print(f"recovery of 5,000 partitions: {one:.2f} s with one thread, {two:.2f} s with two: {one / two:.2f} (aim 1.6)")
+    print(f"recovery is {one / two:.2f} times as fast with two threads (aim 1.6)")
+    report("recovery of 5,000 partitions, one thread", one, "s")
+    report("recovery of 5,000 partitions, two threads", two, "s")
     return one / two >= 1.6
 
 

@@ -17,6 +17,7 @@ from contextlib import ExitStack
 from large_quorum import count_in_logs, start_brokers, start_controllers, wait_for_heartbeats
 from lib.node import wait_until
 from lib.paths import castellan_binary
+from results import report
 
 PARTITIONS = int(os.environ.get("BENCH_PARTITIONS", "1000000"))
 BROKERS = 100
@@ -44,14 +45,13 @@ def main() -> int:
         fenced = count_in_logs(controllers, "is fenced") - fenced_before
         cpu = max(each.cpu_seconds() - before for each, before in zip(controllers, cpu_before, strict=True))
         print(f"\na lossy downgrade of {PARTITIONS} partitions")
-        print(f"  until it is committed            {committed:8.1f} s")
-        print(f"  until it is complete everywhere  {complete:8.1f} s")
-        print(f"  CPU of the busiest controller    {cpu:8.1f} s")
-        print(f"  its resident memory, highest     {max(c.resident_peak_kib() for c in controllers) / 1024:8.0f} MiB")
-        print(f"  longest wait for a heartbeat     {max(broker.longest_wait for broker in brokers):8.1f} s")
-        print(f"  elections                        {count_in_logs(controllers, 'is active in') - elections_before:8}")
-        print(f"  brokers fenced                   {fenced:8} (aim 0: {'MISSED' if fenced else 'met'})")
-        return 1 if fenced else 0
+        report("until it is committed", committed, "s")
+        report("until it is complete on all controllers", complete, "s")
+        report("CPU of the busiest controller", cpu, "s")
+        report("peak of resident memory", max(each.resident_peak_kib() for each in controllers) / 1024, "MiB")
+        report("longest wait for a heartbeat", max(broker.longest_wait for broker in brokers), "s")
+        report("elections", count_in_logs(controllers, "is active in") - elections_before, "")
+        return 0 if report("brokers fenced", fenced, "", 0) else 1
 
 
 if __name__ == "__main__":

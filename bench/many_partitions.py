@@ -9,7 +9,7 @@ import figures  # noqa: F401 (sets the module path and the program)
 from lib import wire
 from lib.cluster import Cluster
 from lib.node import wait_until
-from results import add_row
+from results import report
 
 Key = tuple[str, int]  # topic and partition
 PARTITIONS_PER_REQUEST = 500
@@ -23,10 +23,7 @@ class Targets:
         self.missed = False
 
     def at_most(self, question: str, value: float, limit: float) -> None:
-        self.missed |= value > limit
-        verdict = "MISSED" if value > limit else "met"
-        print(f"  {question:60} {value:10.2f} (aim at most {limit}: {verdict})", flush=True)
-        add_row(question, "", {"castellan": value})
+        self.missed |= not report(question, value, "", limit)
 
 
 def cpu_seconds(cluster: Cluster) -> float:
@@ -75,7 +72,7 @@ def write_to_each(cluster: Cluster, keys: Iterable[Key], timeout: float = 600) -
 
 def wait_until_folders_are_synced(cluster: Cluster, count: int) -> None:
     """Castellan syncs the folder of a partition in the background after its first record, and then lists it."""
-    lists = [node.data / ".castellan_partitions" for node in cluster.nodes if node.kind == "castellan"]
+    lists = [node.data / ".castellan_partitions" for node in cluster.nodes if node.kind != "kafka"]
     wait_until(
         lambda: all(path.exists() and path.read_bytes().count(b"\n") >= count for path in lists),
         60 + count / 20,
@@ -87,7 +84,7 @@ def wait_until_folders_are_synced(cluster: Cluster, count: int) -> None:
 def wait_until_epochs_are_written(cluster: Cluster, keys: list[Key]) -> None:
     """Castellan syncs a new leader epoch once, at its next checkpoint of recovery points. That is not idle work."""
     folders = [
-        node.data / f"{topic}-{index}" for node in cluster.nodes if node.kind == "castellan" for topic, index in keys
+        node.data / f"{topic}-{index}" for node in cluster.nodes if node.kind != "kafka" for topic, index in keys
     ]
 
     def are_written() -> bool:

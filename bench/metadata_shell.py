@@ -18,6 +18,7 @@ from figures import rounds
 from lib import wire
 from lib.paths import castellan_binary
 from million import PARTITIONS, Controller, quorum
+from results import report
 
 CPU_SECONDS_AIM = 2.0
 WATCH_MILLISECONDS_AIM = 100.0
@@ -81,9 +82,8 @@ def main() -> int:
         (f"the same, longest of {CHANGES}", max(delays), WATCH_MILLISECONDS_AIM, "ms"),
     ]
     print(f"\nthe metadata shell with {PARTITIONS} partitions")
-    for question, value, aim, unit in figures:
-        print(f"  {question:44} {value:8.2f} {unit:2} (aim below {aim}: {'met' if value < aim else 'MISSED'})")
-    return int(any(value >= aim for _, value, aim, _ in figures))
+    met = [report(question, value, unit, aim) for question, value, aim, unit in figures]
+    return 0 if all(met) else 1
 
 
 if __name__ == "__main__":

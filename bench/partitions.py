@@ -33,7 +33,7 @@ from many_partitions import (
     wait_until_folders_are_synced,
     write_to_each,
 )
-from results import add_row
+from results import add_row, report
 
 SIZES = [int(size) for size in os.environ.get("BENCH_SIZES", "600,3000,6000").split(",")]
 LARGE = int(os.environ.get("BENCH_LARGE", "100000"))
@@ -83,7 +83,7 @@ def idle_percent(cluster: Cluster, seconds: float) -> float:
 
 
 def heap_bytes(cluster: Cluster) -> int:
-    """Of the largest node, without the pages of the program: a node releases those of its start some time later."""
+    """Of the largest node, without the pages of the program."""
     statuses = [Path(f"/proc/{node.process.pid}/status").read_text() for node in cluster.nodes]
     return 1024 * max(int(status.split("RssAnon:")[1].split()[0]) for status in statuses)
 
@@ -123,7 +123,8 @@ def record(targets: Targets) -> Figures:
     }
     print("\nCastellan, by the number of partitions")
     for size, found in ours.items():
-        print(f"  {size:7}: " + ", ".join(f"{name} {found[name]:.3f} {unit}" for name, unit in UNITS.items()))
+        for name, unit in UNITS.items():
+            report(f"{name} with {size:,} partitions", found[name], unit)
     smallest, largest = ours[SIZES[0]], ours[SIZES[-1]]
     growth = largest["CPU time of a record"] / smallest["CPU time of a record"]
     targets.at_most(f"growth of a record's CPU time from {SIZES[0]} to {SIZES[-1]}", growth, 2)

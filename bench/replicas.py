@@ -13,6 +13,7 @@ from figures import KINDS, Figures, cluster_of, rounds
 from lib import kafka_tools, wire
 from lib.cluster import Cluster
 from lib.node import wait_until
+from results import report
 
 RECORDS, SIZE, PARTITIONS = int(os.environ.get("BENCH_RECORDS", "400000")), 1000, 6
 TOLD = 20  # MB/s
@@ -100,11 +101,11 @@ def mebibytes_of_many() -> float:
 def main() -> None:
     figures = Figures("replicas")
     rate = measure_copies(figures)
-    taken = mebibytes_of_many() if "castellan" in KINDS else 0
-    print(f"\n  {MANY} replicas in use take {taken:.0f} MiB of a node (aim {MEBIBYTES})", flush=True)
+    question = f"memory of a node with {MANY:,} active replicas"
+    fits = "castellan" not in KINDS or report(question, mebibytes_of_many(), "MiB", MEBIBYTES)
     units, better = dict.fromkeys(figures.order, "MB/s"), dict.fromkeys(figures.order, "more")
     figures.report(units, better, {figures.order[0]: 1})
-    if abs(rate / TOLD - 1) > 0.2 or taken > MEBIBYTES:
+    if abs(rate / TOLD - 1) > 0.2 or not fits:
         sys.exit(1)
 
 

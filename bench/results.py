@@ -37,3 +37,12 @@ def add_row(question: str, unit: str, values: dict[str, float], short_of_cpu: tu
     FOLDER.mkdir(parents=True, exist_ok=True)
     path = FOLDER / f"{'-'.join([script.stem, *arguments])}.json"
     path.write_text(json.dumps({"origin": origin(), "command": command, "rows": _rows}, indent=1))
+
+
+def report(question: str, value: float, unit: str, limit: float | None = None) -> bool:
+    """Prints and stores a figure of Castellan alone. Returns false if it exceeds `limit`."""
+    is_met = limit is None or value <= limit
+    aim = "" if limit is None else f" (aim at most {limit:g}: {'met' if is_met else 'MISSED'})"
+    print(f"  {question:60} {value:10.2f} {unit}".rstrip() + aim, flush=True)
+    add_row(question, unit, {"castellan": value})
+    return is_met

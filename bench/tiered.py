@@ -24,6 +24,7 @@ from figures import KINDS, Figures, rounds
 from lib import maven, tiered, wire
 from lib.node import Node, wait_until
 from many_partitions import Targets
+from results import report
 from stalls import WAIT_AIM_MS, stand_by
 
 AIVEN = "io.aiven.kafka.tieredstorage."
@@ -141,7 +142,7 @@ def measure_waits(targets: Targets) -> None:
         bucket.delay.value = LATENCY
         slower = spent(time.monotonic, far.read_all) / seconds
         bucket.delay.value = 0
-        print(f"  one consumer reads {near.megabytes / seconds:.0f} MB/s")
+        report("cold reads of one consumer", near.megabytes / seconds, "MB/s")
         targets.at_most(f"times slower with {LATENCY * 1000:.0f} ms per request", slower, 2)
         targets.at_most("a bystander's wait during cold reads, ms", longest_wait_ms(node, beside.read_all), WAIT_AIM_MS)
         pending = Topic(node, bucket)
@@ -176,8 +177,8 @@ def main() -> int:
             print("\nCastellan")
             measure_waits(targets)
             small, large = peak_mib(2 * SEGMENT_MB, 1), peak_mib(14 * SEGMENT_MB, 1)
-            print(f"  the peak memory is {small:.0f} MiB, and {large:.0f} MiB with a segment of seven times the size")
-            targets.at_most("times the memory with that segment", large / small, 1.5)
+            report(f"peak of memory with a segment of {2 * SEGMENT_MB} MiB", small, "MiB")
+            targets.at_most(f"times that memory with a segment of {14 * SEGMENT_MB} MiB", large / small, 1.5)
     figures.report({UPLOAD: "", READ: ""}, {UPLOAD: "more", READ: "more"}, {UPLOAD: 3, READ: 3})
     return int(targets.missed)
 

@@ -17,6 +17,7 @@ from lib.node import wait_until
 from lib.paths import castellan_binary
 from lib.watching import metrics, watched
 from many_partitions import Targets
+from results import report
 
 MIB = 1 << 20
 BATCH = wire.record_batch([(None, os.urandom(1000)) for _ in range(512)])
@@ -58,7 +59,9 @@ def measure(targets: Targets, name: str, local_segments: int) -> None:
             )
             cluster.wait_in_sync("t")
             copied = metrics(follower)[COPIED]
-            print(f"  {name}: {copied / MIB:.0f} MiB copied, in the ISR after {time.monotonic() - began:.1f} s")
+            seconds = time.monotonic() - began
+            report(f"{name}: copied", copied / MIB, "MiB")
+            report("until the replica is in the ISR", seconds, "s")
             targets.at_most("times the bytes that are not uploaded", copied / pending, 1.01)
 
 
