@@ -22,7 +22,7 @@ std::string wrapped(std::string_view text) {
     const size_t end = std::min(text.find(' '), text.size());
     if (column + end > line_width) {
       if (out.ends_with(' ')) out.pop_back();
-      out += "\n" + std::string(help_column, ' ');
+      out.append("\n").append(help_column, ' ');
       column = help_column;
     }
     out += text.substr(0, end);

@@ -55,7 +55,7 @@ wire::LogReport report_log(const Replica& replica, const std::optional<LogOutlin
                                                last - ptrdiff_t{wire::LogHistory::max_epochs}});
   report.end.last_epoch = log->epochs[last].epoch;
   report.end.last_epoch_start = log->epochs[last].offset;
-  report.history.earlier_epochs.assign(log->epochs.begin() + first, log->epochs.begin() + last);
+  report.history.earlier_epochs = std::vector(log->epochs.begin() + first, log->epochs.begin() + last);
   return report;
 }
 
