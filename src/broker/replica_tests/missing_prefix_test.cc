@@ -4,6 +4,7 @@
 // A follower that has missed the end of tiering copies the records that its leader has kept.
 
 #include "broker/testing/test_tiered_cluster.h"
+#include "replica/manager/offload_mark.h"
 
 namespace castellan::broker {
 namespace missing_prefix_test {
@@ -271,6 +272,20 @@ TEST_F(MissingPrefix, a_restart_after_tiering_is_enabled_again_forgets_nothing) 
     ASSERT_TRUE(has_copied_from(1));
     expect_after_election({"b", "c", "-"});
   }
+}
+
+TEST_F(MissingPrefix, a_new_mark_of_an_inferred_start_survives_a_power_failure) {
+  const std::string mark = "/data/t-0/castellan.offloaded";
+  begin_with_late_follower();
+  TestBroker::must(cluster_->disk(2).remove(mark));
+  TestBroker::must(cluster_->disk(2).sync_directory("/data/t-0"));
+  bool is_stored = false;
+  store::note_inferred_start(cluster_->at(2).context(), cluster_->partition(2, "t"), [&] { is_stored = true; });
+  cluster_->restart(2, [&] {
+    EXPECT_TRUE(is_stored);
+    cluster_->disk(2).crash();
+    EXPECT_EQ(as_text(cluster_->disk(2).read_file(mark).value_or(Bytes{})), "00000000000000000003");
+  });
 }
 
 }  // namespace missing_prefix_test

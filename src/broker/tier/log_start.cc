@@ -100,13 +100,14 @@ Result<void> reconcile_log_start(Services& services, Partition& partition) {
   if (deleted <= std::max(recorded, log.log_start_offset()) || deleted != log.segments().first_offset())
     return raise_log_start(services, partition, std::max(recorded, deleted), why);
   // The end of tiering deletes remote segments whose records the leader may still have.
-  const auto end = [&services, id = partition.id()] { services.pending_log_starts.erase(id); };
+  const uint64_t number = partition.log_id().number;
+  const auto end = [&services, number] { services.pending_log_starts.erase(number); };
   const auto raise = [&services, deleted, why, end](Partition& same) {
     end();
     if (same.log()->segments().first_offset() == deleted && raise_log_start(services, same, deleted, why))
       services.visit_after(same.id(), {});
   };
-  if (services.pending_log_starts.insert(partition.id()).second)
+  if (services.pending_log_starts.insert(number).second)
     store::note_inferred_start(services.context, partition, services.scope_of(partition).bind(raise, end));
   return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the new log start is being recorded");
 }

@@ -25,9 +25,12 @@ void store_start(Context& context, Partition& partition, int64_t start, std::fun
   auto opened = context.files.open(offload_mark_path(partition), io::OpenMode::create);
   warn_if_failed(opened ? (*opened)->write_at(0, as_bytes(fmt::format("{:020}", start))) : unexpected(opened.error()));
   const std::shared_ptr<io::File> file = std::move(opened).value_or(nullptr);
-  context.workers_for(partition.log()->folder().directory(), DiskWork::background_sync)
-      .run([&loop = context.loop, file, then = std::move(then), lease = partition.lease_folder()]() mutable {
+  const std::string& folder = partition.log()->folder().directory();
+  context.workers_for(folder, DiskWork::background_sync)
+      .run([&loop = context.loop, &files = context.files, file, folder, then = std::move(then),
+            lease = partition.lease_folder()]() mutable {
         if (file) warn_if_failed(file->sync());
+        warn_if_failed(files.sync_directory(folder));  // The file may be new.
         loop.post([then = std::move(then), lease = std::move(lease)] { then(); });
       });
 }
