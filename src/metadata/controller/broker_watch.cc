@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "common/base/backoff.h"
+
 namespace castellan::controller {
 
 namespace {
@@ -131,7 +133,7 @@ void BrokerWatch::end_round(NodeId id, Broker& broker, MonotonicTime now) {
   if (!all_refused) {
     broker.refusals = 0;
     broker.next_round = now + broker.pause;
-    broker.pause = std::min(broker.pause * 2, round_pause_max);
+    broker.pause = next_backoff(broker.pause, round_pause, round_pause_max);
     return;
   }
   broker.next_round = now + refusal_pause;
