@@ -26,7 +26,7 @@ class Broker::ReplicaEvents final : public store::ReplicaListener {
   }
   void on_committed(Partition& partition) override {
     broker_.context_.loop.defer([this, id = partition.log_id()] {
-      const Partition* committed = broker_.stopped_ ? nullptr : broker_.partitions_->still_with(id);
+      const Partition* committed = broker_.stopped_ ? nullptr : broker_.partitions_->find_by_log_id(id);
       if (!committed) return;
       for (auto* coordinator : broker_.coordinators_) coordinator->on_committed(*committed);
     });

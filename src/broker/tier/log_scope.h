@@ -37,7 +37,7 @@ class LogScope {
 
   const TopicIdPartition& id() const { return log_.partition; }
   // Locks the partition until the current handler returns. It is null once the life has ended.
-  store::Partition* find() const { return completions_.is_stopped() ? nullptr : partitions_.still_with(log_); }
+  store::Partition* find() const { return completions_.is_stopped() ? nullptr : partitions_.find_by_log_id(log_); }
 
   // The callback passes the locked partition and its own arguments to `handler`. It calls `if_gone` instead if the log
   // is gone, and neither after the stop.

@@ -74,7 +74,7 @@ void Repairs::stop() {
 }
 
 store::Partition* Repairs::running(const RepairPtr& repair) {
-  return repair->task ? partitions_.still_with(repair->log) : nullptr;
+  return repair->task ? partitions_.find_by_log_id(repair->log) : nullptr;
 }
 
 void Repairs::on_worker(const RepairPtr& repair, std::function<Result<void>(log::RepairTask&)> step) {

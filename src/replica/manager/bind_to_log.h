@@ -18,7 +18,7 @@ namespace castellan::store {
 template <class Handler>
 auto bind_to_log(ReplicaManager& partitions, const Partition& partition, Handler handler) {
   return [&partitions, log = partition.log_id(), handler = std::move(handler)]<class... Args>(Args&&... args) {
-    if (Partition* same = partitions.still_with(log)) handler(*same, std::forward<Args>(args)...);
+    if (Partition* same = partitions.find_by_log_id(log)) handler(*same, std::forward<Args>(args)...);
   };
 }
 

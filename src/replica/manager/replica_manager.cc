@@ -45,7 +45,7 @@ void ReplicaManager::post(const Partition& partition, std::function<void(Partiti
   });
 }
 
-Partition* ReplicaManager::still_with(const LogId& log) {
+Partition* ReplicaManager::find_by_log_id(const LogId& log) {
   auto* partition = hosted(log.partition);
   return partition && !partition->offline() && partition->log_id().number == log.number ? partition : nullptr;
 }

@@ -82,7 +82,7 @@ class ReplicaManager {
   std::vector<Partition*> unstalled() { return own_table().claim_unstalled(); }
   // For work that comes back from another thread: null when that log is no longer served, and its outcome means
   // nothing.
-  Partition* still_with(const LogId& log);
+  Partition* find_by_log_id(const LogId& log);
   // This holds up the other reactors until the handler has returned.
   const PartitionTable::Map& all() { return own_table().claim_all(); }
   const PartitionTable& table() const { return table_; }

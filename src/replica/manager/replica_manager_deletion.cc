@@ -64,7 +64,7 @@ void ReplicaManager::store_log_start(Partition& partition, Checkpoints::Stored s
   auto& directory = *directories().by_path(partition.directory());
   directory.state->log_starts[partition.topic_partition()] = partition.log_start_to_store();
   const auto then = [this, id = partition.log_id(), stored = std::move(stored)](const Result<void>& result) {
-    if (auto* same = result ? still_with(id) : nullptr) {
+    if (auto* same = result ? find_by_log_id(id) : nullptr) {
       same->raise_stored_log_start(entry_of(logs_.checkpoints().written_log_starts(same->directory()), *same));
       same->limit_stored_log_start(checkpoint_log_start(*same));
       listener_.on_log_start_stored(*same);

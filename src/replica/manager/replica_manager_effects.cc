@@ -149,7 +149,7 @@ void ReplicaManager::store_before_fetching(Partition& partition, unsigned files)
 void ReplicaManager::on_read_error(Partition& partition, const Error& error) {
   if (partition.mutex.held_elsewhere()) {
     return post(partition, [this, error, log = partition.log_id()](Partition& same) {
-      if (still_with(log)) on_read_error(same, error);
+      if (find_by_log_id(log)) on_read_error(same, error);
     });
   }
   if (error.code == ErrorCode::KAFKA_STORAGE_ERROR) on_storage_error(partition, error);

@@ -36,7 +36,7 @@ void ReplicaManager::on_append_error(Partition& partition, const Error& error) {
   check_locked(partition);
   if (partition.mutex.held_elsewhere()) {
     return post(partition, [this, error, log = partition.log_id()](Partition& same) {
-      if (still_with(log)) on_append_error(same, error);
+      if (find_by_log_id(log)) on_append_error(same, error);
     });
   }
   auto* directory = directories().by_path(partition.directory());

@@ -220,7 +220,7 @@ void Compaction::clean(Partition& partition, const log::CleanCandidate& candidat
 
 // False when the task was for nothing.
 bool Compaction::begin_swap(const LogId& log, const std::shared_ptr<log::CleanTask>& task) {
-  auto* partition = partitions_.still_with(log);
+  auto* partition = partitions_.find_by_log_id(log);
   if (!partition || partition->replica().is_moving() || partition->is_being_repaired()) return false;
   if (const auto begun = partition->log()->cleaner().begin_swap(*task); !begun) {
     if (begun.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) {
@@ -243,7 +243,7 @@ void Compaction::sync_folder(Partition& partition, std::function<void(Partition&
                          name = partition.topic_partition(), folder = partition.log()->folder().directory(),
                          then = std::move(then)] {
     loop.post([this, log, name, then, synced = files.sync_directory(folder)] {
-      if (auto* same = partitions_.still_with(log)) then(*same, synced);
+      if (auto* same = partitions_.find_by_log_id(log)) then(*same, synced);
       else end(name);
     });
   });

@@ -167,7 +167,7 @@ void Flusher::start(Partition& partition, bool in_background) {
 }
 
 void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<void>& result) {
-  auto* partition = partitions_.still_with(log);
+  auto* partition = partitions_.find_by_log_id(log);
   if (!partition) return;
   partition->flush_.in_flight = 0;
   if (result) {

@@ -86,7 +86,7 @@ void Maintenance::delete_old_segments(Partition& partition) {
     return delete_old_segments_below(partition, partition.stored_log_start());
   partition.waiting.look();
   partitions_.store_log_start(partition, [this, id = partition.log_id()](const Result<void>& stored) {
-    Partition* same = stopped_ ? nullptr : partitions_.still_with(id);
+    Partition* same = stopped_ ? nullptr : partitions_.find_by_log_id(id);
     if (!same) return;
     // A full disk may have no room for the checkpoint until something is deleted.
     LogDirectories& directories = partitions_.directories();

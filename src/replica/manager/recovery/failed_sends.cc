@@ -20,12 +20,12 @@ struct SentRange {
 };
 
 void read_sent_range(Context& context, ReplicaManager& partitions, const SentRange& range) {
-  Partition* partition = partitions.still_with(range.log);
+  Partition* partition = partitions.find_by_log_id(range.log);
   if (!partition) return;
   const auto at = partition->log()->segments().find(range.base_offset);
   if (at == partition->log()->segments().end()) return;
   const auto on_error = [&partitions, range, segment = std::weak_ptr(at->second)](const Error& error) {
-    Partition* same = partitions.still_with(range.log);
+    Partition* same = partitions.find_by_log_id(range.log);
     if (!same || io::is_shortage(error)) return;
     const log::SegmentSet& segments = same->log()->segments();
     const auto current = segments.find(range.base_offset);

@@ -83,7 +83,7 @@ void Scrub::run(Partition& partition, log::VerifyTask task) {
 
 void Scrub::finish(const LogId& log, log::VerifyTask& task, Duration took) {
   if (!is_running_) return;
-  if (auto* partition = partitions_.still_with(log)) {
+  if (auto* partition = partitions_.find_by_log_id(log)) {
     const auto finished = partition->log()->integrity().finish_verify(task);
     if (!finished && !(task.is_scrub && io::is_shortage(finished.error())))
       context_.lines.complain(fmt::format("{}: {}", partition->name(), finished.error().message));
