@@ -278,7 +278,7 @@ TEST_F(MissingPrefix, a_new_mark_of_an_inferred_start_survives_a_power_failure) 
   const std::string mark = "/data/t-0/castellan.offloaded";
   begin_with_late_follower();
   TestBroker::must(cluster_->disk(2).remove(mark));
-  TestBroker::must(cluster_->disk(2).sync_directory("/data/t-0"));
+  for (const char* folder : {"/", "/data", "/data/t-0"}) TestBroker::must(cluster_->disk(2).sync_directory(folder));
   bool is_stored = false;
   store::note_inferred_start(cluster_->at(2).context(), cluster_->partition(2, "t"), [&] { is_stored = true; });
   cluster_->restart(2, [&] {
