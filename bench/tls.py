@@ -8,6 +8,7 @@ of 1,000 bytes. Of ours alone: does a cluster with mutual TLS get over kill -9 a
 """
 
 import os
+import ssl
 import statistics
 import tempfile
 from collections.abc import Callable
@@ -35,7 +36,10 @@ class Stage:
         self.node = Node(kind, {"log.segment.delete.delay.ms": "0"}, start=False, full_speed=True)
         self.port = secure.listen(self.node, TLS=("SSL", {**stores, "ssl.client.auth": "required"}))["TLS"]
         self.context = secure.context(authority, own)
-        self.context.set_ecdh_curve("X25519")  # as Java clients; else openssl.cnf decides, and P-384 doubles the cost
+        try:
+            self.context.set_ecdh_curve("X25519")  # Java clients use it. P-384 would double the cost.
+        except ssl.SSLError:
+            print("This Python cannot select X25519. The key exchange is the default of openssl.cnf.", flush=True)
         self.settings = self.node.folder / "client.properties"
         self.settings.write_text("security.protocol=SSL\n" + "".join(f"{k}={v}\n" for k, v in stores.items()))
         self.node.format()
