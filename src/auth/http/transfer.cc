@@ -16,6 +16,8 @@ namespace {
 constexpr long transfer_buffer_bytes = 256 << 10;
 // A Content-Length claims at most this much memory before the bytes have arrived.
 constexpr uint64_t max_reserved_bytes = 64 << 20;
+// libcurl limits the sum of the headers only from version 8.3 on, to 300 KiB.
+constexpr uint64_t max_header_bytes = 256 << 10;
 
 }  // namespace
 
@@ -28,14 +30,16 @@ Transfer::~Transfer() {
 }
 
 size_t Transfer::on_header(const char* bytes, size_t, size_t size, void* self) {
-  Headers& headers = static_cast<Transfer*>(self)->response_.headers;
+  auto& transfer = *static_cast<Transfer*>(self);
+  transfer.header_bytes_ += size;
+  if (transfer.header_bytes_ > max_header_bytes) return 0;
+  Headers& headers = transfer.response_.headers;
   const std::string_view line(bytes, size);
-  constexpr size_t max_headers = 200;
   // A "100 Continue" or the response of a proxy may come first.
   if (line.starts_with("HTTP/")) headers.clear();
   else if (const size_t colon = line.find(':'); colon != line.npos)
     headers[words::lower_case(line.substr(0, colon))] = trimmed(line.substr(colon + 1), " \t\r\n");
-  return headers.size() > max_headers ? 0 : size;
+  return size;
 }
 
 size_t Transfer::on_body(const char* bytes, size_t, size_t size, void* self) {
@@ -113,6 +117,8 @@ Result<CURL*> Transfer::prepare(const std::string& proxy) {
 
 Result<Response> Transfer::finish(CURLcode code) {
   ERR_clear_error();
+  if (header_bytes_ > max_header_bytes)
+    return fail(ErrorCode::INVALID_CONFIG, "the response's headers have more than {} bytes", max_header_bytes);
   if (is_too_large_)
     return fail(ErrorCode::INVALID_CONFIG, "the response has more than {} bytes", request_.max_response_bytes);
   if (code == CURLE_PEER_FAILED_VERIFICATION && !peer_.refusal.empty())

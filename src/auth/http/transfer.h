@@ -34,6 +34,7 @@ class Transfer {
   CurlPeer& peer_;
   Request request_;
   Response response_;
+  uint64_t header_bytes_ = 0;
   bool is_too_large_ = false;
   CURL* handle_ = nullptr;
   curl_slist* headers_ = nullptr;

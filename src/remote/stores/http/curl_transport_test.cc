@@ -101,6 +101,19 @@ TEST_F(CurlHttp, ResponseThatIsCutOrTooLargeFails) {
   EXPECT_ERROR(await(std::move(large)), KAFKA_STORAGE_ERROR, "more than 2 bytes");
 }
 
+TEST_F(CurlHttp, HeadersAreLimitedByTheirSizeAndNotByTheirNumber) {
+  const auto exchange = [this](int count) {
+    std::string response = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n";
+    for (int i = 0; i < count; ++i) response += fmt::format("x-{:03}: {:500}\r\n", i, i);
+    auto pending = send();
+    accept();
+    serve(response + "\r\n");
+    return await(std::move(pending));
+  };
+  EXPECT_TRUE(exchange(500));
+  EXPECT_ERROR(exchange(520), KAFKA_STORAGE_ERROR, "headers have more than 262144 bytes");
+}
+
 TEST_F(CurlHttp, HeaderWithALineBreakIsNotSent) {
   EXPECT_ERROR(await(send({.headers = {{"authorization", "a\r\nb: c"}}})), KAFKA_STORAGE_ERROR, "line break");
 }
