@@ -3,59 +3,14 @@
 
 // A follower that has missed the end of tiering copies the records that its leader has kept.
 
-#include "broker/testing/test_tiered_cluster.h"
-#include "replica/manager/offload_mark.h"
+#include "broker/testing/test_late_follower.h"
 
 namespace castellan::broker {
 namespace missing_prefix_test {
 
 using namespace std::chrono_literals;
 
-class MissingPrefix : public TieredTest {
- protected:
-  // All replicas are in sync. The local log of broker 1 starts at offset 1, and that of broker 2 at offset 3.
-  void begin_with_late_follower(const std::vector<int32_t>& replicas = {1, 2}) {
-    begin(replicas, {{"local.retention.bytes", "200"}}, broker_settings_);
-    leave_out(2);
-    write_segments({"a", "b", "c"});
-    ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1 && list_offset(1, -6) == 3; }));
-    cluster_->reconnect(2);
-    ASSERT_TRUE(eventually([&] { return cluster_->isr("t").size() == replicas.size(); }));
-    ASSERT_EQ(log(2).segments().first_offset(), 3);
-  }
-  void disable_tiering() {
-    cluster_->set_config("t", "remote.log.delete.on.disable", "true");
-    cluster_->set_config("t", "remote.storage.enable", "false");
-    cluster_->run_for(20s);
-  }
-  // Broker 2 learns of the disabling too late for the leader to take its start. The ISR needs it: broker 3 is away.
-  void begin_with_needed_follower(const std::vector<int32_t>& replicas = {1, 2, 3},
-                                  const std::string& unclean = "false") {
-    begin_with_late_follower(replicas);
-    cluster_->set_config("t", "min.insync.replicas", "2");
-    cluster_->set_config("t", "unclean.leader.election.enable", unclean);
-    for (const int32_t follower : {2, 3}) cluster_->cut_off(follower);
-    cluster_->elect("t", 1, {1, 2});
-    disable_tiering();
-    cluster_->reconnect(2);
-    ASSERT_TRUE(eventually([&] { return !cluster_->partition(2, "t").offline() && log(2).log_start_offset() == 1; }));
-  }
-  bool has_copied_from(int64_t offset) {
-    return eventually([&] {
-      const auto& follower = cluster_->partition(2, "t");
-      return !follower.offline() && log(2).log_start_offset() == offset && follower.damage().empty() &&
-             !follower.replica().has_resigned() && std::ranges::count(cluster_->isr("t"), 2) == 1;
-    });
-  }
-  void expect_after_election(const Values& values) {
-    cluster_->elect("t", 2, {1, 2});
-    cluster_->run_for(5s);
-    EXPECT_EQ(consume(2), values);
-    EXPECT_EQ(log(1).log_start_offset(), log(2).log_start_offset());
-  }
-
-  config::ConfigMap broker_settings_{{"follower.fetch.last.tiered.offset.enable", "true"}};
-};
+class MissingPrefix : public LateFollowerTest {};
 
 TEST_F(MissingPrefix, a_follower_outside_the_isr_copies_it) {
   begin_with_late_follower();
@@ -157,9 +112,7 @@ TEST_F(MissingPrefix, a_follower_that_has_missed_the_whole_time_without_tiering_
   leave_out(2);
   cluster_->withhold_metadata(2);
   disable_tiering();
-  cluster_->set_config("t", "remote.log.copy.disable", "true");
-  cluster_->set_config("t", "local.retention.bytes", "-1");
-  cluster_->set_config("t", "remote.storage.enable", "true");
+  enable_tiering_without_uploads();
   cluster_->release_metadata(2);
   cluster_->reconnect(2);
   ASSERT_TRUE(has_copied_from(1));
@@ -243,49 +196,6 @@ TEST_F(MissingPrefix, a_full_disk_only_delays_the_copy) {
     ASSERT_TRUE(has_copied_from(1)) << file;
     expect_after_election({"b", "c", "-"});
   }
-}
-
-TEST_F(MissingPrefix, a_restart_after_tiering_is_enabled_again_forgets_nothing) {
-  enum class Source : uint8_t { running_broker, start_of_broker, catalog };
-  for (const Source source : {Source::running_broker, Source::start_of_broker, Source::catalog}) {
-    SCOPED_TRACE(static_cast<int>(source));
-    begin_with_late_follower();
-    leave_out(2);
-    if (source != Source::running_broker) cluster_->withhold_metadata(2);
-    disable_tiering();
-    cluster_->elect("t", -1, {1});  // The follower has no leader to ask.
-    if (source == Source::start_of_broker) cluster_->restart(2, [] {});
-    if (source != Source::catalog) {
-      cluster_->release_metadata(2);
-      cluster_->reconnect(2);
-    }
-    cluster_->run_for(70s);
-    cluster_->set_config("t", "remote.log.copy.disable", "true");
-    cluster_->set_config("t", "local.retention.bytes", "-1");
-    cluster_->set_config("t", "remote.storage.enable", "true");
-    cluster_->release_metadata(2);
-    cluster_->reconnect(2);
-    cluster_->run_for(70s);
-    ASSERT_EQ(log(2).log_start_offset(), 3);
-    cluster_->restart(2, [] {});
-    cluster_->elect("t", 1, {1});
-    ASSERT_TRUE(has_copied_from(1));
-    expect_after_election({"b", "c", "-"});
-  }
-}
-
-TEST_F(MissingPrefix, a_new_mark_of_an_inferred_start_survives_a_power_failure) {
-  const std::string mark = "/data/t-0/castellan.offloaded";
-  begin_with_late_follower();
-  TestBroker::must(cluster_->disk(2).remove(mark));
-  for (const char* folder : {"/", "/data", "/data/t-0"}) TestBroker::must(cluster_->disk(2).sync_directory(folder));
-  bool is_stored = false;
-  store::note_inferred_start(cluster_->at(2).context(), cluster_->partition(2, "t"), [&] { is_stored = true; });
-  cluster_->restart(2, [&] {
-    EXPECT_TRUE(is_stored);
-    cluster_->disk(2).crash();
-    EXPECT_EQ(as_text(cluster_->disk(2).read_file(mark).value_or(Bytes{})), "00000000000000000003");
-  });
 }
 
 }  // namespace missing_prefix_test

@@ -177,6 +177,11 @@ void TestCluster::add_remote_storage(Node& node, Options& options) {
   });
   options.remote_storage = std::make_shared<tier::Settings>(
       tier::Settings{.store = node.store, .metadata = {.partitions = 1, .replication_factor = 1, .min_isr = 1}});
+  std::set<std::string>& users = reserve_users[options.server->node_id.value];
+  options.remote_storage->on_deletion_due = [&users](const std::string& folder, bool is_due) {
+    if (is_due) users.insert(folder);
+    else users.erase(folder);
+  };
   options.metrics = &node.registry.emplace();
   options.seed *= 1000;  // A segment id must not repeat after a restart.
 }

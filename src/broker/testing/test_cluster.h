@@ -85,6 +85,8 @@ class TestCluster {
   // With remote.log.storage.system.enable=true, the brokers use this bucket and a metadata topic with one partition.
   io::MemoryBucket bucket;
   io::MemoryObjectStore::Hook store_faults;
+  // It has the folders that may use the reserve of local retention, for each broker.
+  std::map<int32_t, std::set<std::string>> reserve_users;
 
  private:
   struct Node;

@@ -29,6 +29,25 @@ Result<void> raise_log_start(Services& services, Partition& partition, int64_t o
   return expect_online(partition);
 }
 
+// Local retention waits for the mark, so the mark may use that reserve. The next visit repeats a failed attempt.
+void raise_once_marked(Services& services, Partition& partition, int64_t start, std::string_view why) {
+  const uint64_t number = partition.log_id().number;
+  if (!services.pending_log_starts.insert(number).second) return;
+  const std::string folder = partition.log()->folder().directory();
+  services.on_deletion_due(folder, true);
+  const auto end = [&services, number, folder] {
+    services.pending_log_starts.erase(number);
+    services.on_deletion_due(folder, false);
+  };
+  const auto raise = [&services, start, why, end](Partition& same, const Result<void>& stored) {
+    end();
+    if (!stored) return services.partitions.on_storage_error(same, stored.error());
+    if (same.log()->segments().first_offset() == start && raise_log_start(services, same, start, why))
+      services.visit_after(same.id(), {});
+  };
+  store::note_inferred_start(services.context, partition, services.scope_of(partition).bind(raise, end));
+}
+
 std::optional<int32_t> epoch_in(const catalog::RemoteSegment& segment, int64_t offset) {
   const auto after = std::ranges::upper_bound(segment.epochs, offset, {}, &log::EpochEntry::start_offset);
   if (after == segment.epochs.begin() || offset >= segment.end_offset) return std::nullopt;
@@ -100,15 +119,7 @@ Result<void> reconcile_log_start(Services& services, Partition& partition) {
   if (deleted <= std::max(recorded, log.log_start_offset()) || deleted != log.segments().first_offset())
     return raise_log_start(services, partition, std::max(recorded, deleted), why);
   // The end of tiering deletes remote segments whose records the leader may still have.
-  const uint64_t number = partition.log_id().number;
-  const auto end = [&services, number] { services.pending_log_starts.erase(number); };
-  const auto raise = [&services, deleted, why, end](Partition& same) {
-    end();
-    if (same.log()->segments().first_offset() == deleted && raise_log_start(services, same, deleted, why))
-      services.visit_after(same.id(), {});
-  };
-  if (services.pending_log_starts.insert(number).second)
-    store::note_inferred_start(services.context, partition, services.scope_of(partition).bind(raise, end));
+  raise_once_marked(services, partition, deleted, why);
   return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the new log start is being recorded");
 }
 

@@ -12,26 +12,33 @@ namespace castellan::store {
 
 namespace {
 
-std::string offload_mark_path(const Partition& partition) {
-  return partition.log()->folder().path("castellan.offloaded");
-}
+std::string offload_mark_path(const Partition& partition) { return partition.log()->folder().path(offload_mark_name); }
 
+// The folder can be deleted or moved while a worker syncs it.
 void warn_if_failed(const Result<void>& result) {
-  if (!result) logging::server.warn("{}", result.error().message);
+  if (!result && !io::is_not_found(result.error())) logging::server.warn("{}", result.error().message);
 }
 
 // The width is fixed, so that the offset replaces an earlier one whole.
-void store_start(Context& context, Partition& partition, int64_t start, std::function<void()> then) {
-  auto opened = context.files.open(offload_mark_path(partition), io::OpenMode::create);
-  warn_if_failed(opened ? (*opened)->write_at(0, as_bytes(fmt::format("{:020}", start))) : unexpected(opened.error()));
-  const std::shared_ptr<io::File> file = std::move(opened).value_or(nullptr);
+Result<std::shared_ptr<io::File>> write_start(io::FileSystem& files, const std::string& path, int64_t start) {
+  TRY(std::shared_ptr<io::File> file, files.open(path, io::OpenMode::create));
+  TRY_VOID(file->write_at(0, as_bytes(fmt::format("{:020}", start))));
+  return file;
+}
+
+Result<void> sync_mark(io::FileSystem& files, io::File& file, const std::string& folder) {
+  TRY_VOID(file.sync());
+  return files.sync_directory(folder);  // The file may be new.
+}
+
+void store_start(Context& context, Partition& partition, int64_t start, std::function<void(const Result<void>&)> then) {
+  auto file = write_start(context.files, offload_mark_path(partition), start);
   const std::string& folder = partition.log()->folder().directory();
   context.workers_for(folder, DiskWork::background_sync)
-      .run([&loop = context.loop, &files = context.files, file, folder, then = std::move(then),
+      .run([&loop = context.loop, &files = context.files, file = std::move(file), folder, then = std::move(then),
             lease = partition.lease_folder()]() mutable {
-        if (file) warn_if_failed(file->sync());
-        warn_if_failed(files.sync_directory(folder));  // The file may be new.
-        loop.post([then = std::move(then), lease = std::move(lease)] { then(); });
+        Result<void> stored = file ? sync_mark(files, **file, folder) : unexpected(file.error());
+        loop.post([then = std::move(then), stored = std::move(stored), lease = std::move(lease)] { then(stored); });
       });
 }
 
@@ -45,7 +52,8 @@ void set_missing_prefix(Partition& partition, int64_t start) {
 
 void write_offload_mark(Context& context, Partition& partition) {
   partition.log()->folder().note_changed_names();
-  if (const auto prefix = partition.missing_prefix()) return store_start(context, partition, prefix->end, [] {});
+  if (const auto prefix = partition.missing_prefix())
+    return store_start(context, partition, prefix->end, warn_if_failed);
   if (const auto created = context.files.open(offload_mark_path(partition), io::OpenMode::create); !created)
     logging::server.warn("{}", created.error().message);
 }
@@ -73,7 +81,7 @@ void note_missing_prefix(Context& context, Partition& partition) {
     write_offload_mark(context, partition);
 }
 
-void note_inferred_start(Context& context, Partition& partition, std::function<void()> then) {
+void note_inferred_start(Context& context, Partition& partition, std::function<void(const Result<void>&)> then) {
   const int64_t start = partition.log()->segments().first_offset();
   set_missing_prefix(partition, start);
   store_start(context, partition, start, std::move(then));
