@@ -79,8 +79,13 @@ class Starting(DevCase):
             "not ready after 1 s", "--timeout", "1s", "--override", "offsets.topic.replication.factor=2"
         )
         self.assert_refused("no.Such", "--nodes", 3, "--override", "authorizer.class.name=no.Such")
-        secured = "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:SASL_PLAINTEXT"
-        self.assert_refused("no PLAINTEXT listener", "--override", secured)
+        # The node must be able to start. Otherwise its exit could be reported first.
+        login = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="u" password="p" user_u="p";'
+        secured = ["--override", "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:SASL_PLAINTEXT"]
+        secured += ["--override", "sasl.enabled.mechanisms=PLAIN"]
+        secured += ["--override", "sasl.mechanism.inter.broker.protocol=PLAIN"]
+        secured += ["--override", f"listener.name.plaintext.plain.sasl.jaas.config={login}"]
+        self.assert_refused("no PLAINTEXT listener", *secured)
         self.assert_refused("has a comma", "--data", "a,b")
         self.assert_refused("Set TMPDIR", env={**os.environ, "TMPDIR": str(self.folder / "none")})
 
