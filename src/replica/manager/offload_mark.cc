@@ -5,19 +5,14 @@
 
 #include "common/base/parse_number.h"
 #include "common/logging/logger.h"
+#include "replica/manager/bind_to_log.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions/partition.h"
 
 namespace castellan::store {
 
 namespace {
 
 std::string offload_mark_path(const Partition& partition) { return partition.log()->folder().path(offload_mark_name); }
-
-// The folder can be deleted or moved while a worker syncs it.
-void warn_if_failed(const Result<void>& result) {
-  if (!result && !io::is_not_found(result.error())) logging::server.warn("{}", result.error().message);
-}
 
 // The width is fixed, so that the offset replaces an earlier one whole.
 Result<std::shared_ptr<io::File>> write_start(io::FileSystem& files, const std::string& path, int64_t start) {
@@ -48,37 +43,72 @@ void set_missing_prefix(Partition& partition, int64_t start) {
     partition.set_missing_prefix(MissingPrefix{start, start});
 }
 
-}  // namespace
-
-void write_offload_mark(Context& context, Partition& partition) {
-  partition.log()->folder().note_changed_names();
-  if (const auto prefix = partition.missing_prefix())
-    return store_start(context, partition, prefix->end, warn_if_failed);
-  if (const auto created = context.files.open(offload_mark_path(partition), io::OpenMode::create); !created)
-    logging::server.warn("{}", created.error().message);
+void write_if_needed(Context& context, ReplicaManager& partitions, Partition& partition) {
+  OffloadMarkAttempts& attempts = partition.offload_mark_attempts();
+  if (needs_offload_mark(partition)) write_offload_mark(context, partitions, partition);
+  else attempts.settled = attempts.latest;
 }
 
-void read_offload_mark(Context& context, Partition& partition) {
-  partition.set_missing_prefix(std::nullopt);
-  log::Log& log = *partition.log();
-  if (log.segments().first_offset() == 0) return;
-  const std::string path = offload_mark_path(partition);
-  if (!context.files.exists(path)) {
-    if (log.local().has_remote_prefix()) write_offload_mark(context, partition);
+void on_attempt_ended(Context& context, ReplicaManager& partitions, Partition& partition, uint32_t attempt,
+                      const Result<void>& written) {
+  constexpr std::chrono::seconds retry_interval{1};
+  OffloadMarkAttempts& attempts = partition.offload_mark_attempts();
+  if (written) {
+    if (attempt == attempts.latest) attempts.settled = attempt;
     return;
   }
+  context.lines.warn(written.error().message);
+  // The handling of the error waits too, because it can close the log that the writer's caller still uses.
+  const auto retry = [&context, &partitions, attempt, error = written.error()](Partition& same) {
+    if (attempt != same.offload_mark_attempts().latest) return;
+    partitions.on_storage_error(same, error);
+    if (!same.offline()) write_if_needed(context, partitions, same);
+  };
+  context.deadlines.add(context.now().monotonic + retry_interval, bind_to_log(partitions, partition, retry));
+}
+
+}  // namespace
+
+bool needs_offload_mark(Partition& partition) {
+  return partition.missing_prefix() || partition.log()->local().has_remote_prefix();
+}
+
+void write_offload_mark(Context& context, ReplicaManager& partitions, Partition& partition) {
+  partition.log()->folder().note_changed_names();
+  const uint32_t attempt = ++partition.offload_mark_attempts().latest;
+  const auto end = [&context, &partitions, attempt](Partition& same, const Result<void>& written) {
+    on_attempt_ended(context, partitions, same, attempt, written);
+  };
+  if (const auto prefix = partition.missing_prefix())
+    return store_start(context, partition, prefix->end, bind_to_log(partitions, partition, end));
+  const auto created = context.files.open(offload_mark_path(partition), io::OpenMode::create);
+  end(partition, created ? Result<void>{} : unexpected(created.error()));
+}
+
+void read_offload_mark(Context& context, ReplicaManager& partitions, Partition& partition) {
+  const bool had_missing_prefix = partition.missing_prefix().has_value();
+  partition.set_missing_prefix(std::nullopt);
+  log::Log& log = *partition.log();
+  // The file lacks what this process knew of the log before it was reopened.
+  if (const OffloadMarkAttempts& attempts = partition.offload_mark_attempts(); attempts.settled != attempts.latest) {
+    if (had_missing_prefix || !log.config().is_tiered) set_missing_prefix(partition, log.log_start_offset());
+    return write_if_needed(context, partitions, partition);
+  }
+  if (log.segments().first_offset() == 0) return;
+  const std::string path = offload_mark_path(partition);
+  if (!context.files.exists(path)) return write_if_needed(context, partitions, partition);
   if (log.local().has_remote_prefix()) return;
   const auto text = context.files.read_file(path);
   const bool has_start = text && parse_number<int64_t>(as_text(*text)) == log.log_start_offset();
   if (has_start) set_missing_prefix(partition, log.log_start_offset());
   // Retention may have moved the start of a tiered log, and an unclean leader may not know that yet.
-  else if (!log.config().is_tiered) note_missing_prefix(context, partition);
+  else if (!log.config().is_tiered) note_missing_prefix(context, partitions, partition);
 }
 
-void note_missing_prefix(Context& context, Partition& partition) {
+void note_missing_prefix(Context& context, ReplicaManager& partitions, Partition& partition) {
   set_missing_prefix(partition, partition.log()->log_start_offset());
   if (partition.missing_prefix() && context.files.exists(offload_mark_path(partition)))
-    write_offload_mark(context, partition);
+    write_offload_mark(context, partitions, partition);
 }
 
 void note_inferred_start(Context& context, Partition& partition, std::function<void(const Result<void>&)> then) {
@@ -90,7 +120,8 @@ void note_inferred_start(Context& context, Partition& partition, std::function<v
 void forget_missing_prefix(Context& context, Partition& partition) {
   partition.set_missing_prefix(std::nullopt);
   if (partition.log()->local().has_remote_prefix() || !context.files.exists(offload_mark_path(partition))) return;
-  warn_if_failed(context.files.remove(offload_mark_path(partition)));
+  if (const auto removed = context.files.remove(offload_mark_path(partition)); !removed)
+    logging::server.warn("{}", removed.error().message);
 }
 
 }  // namespace castellan::store

@@ -8,8 +8,9 @@
 // The file is empty, or has the log start that the end of tiering has caused and that no leader has confirmed. That
 // offset distinguishes such a start from one of retention after tiering is enabled again.
 //
-// Reactor 0. The partition has a log. A function without a result logs an error of the disk, because that error must
-// not stop a deletion that frees the disk.
+// Reactor 0. The partition has a log. A failed write must not stop a deletion that frees the disk, so its error goes
+// to ReplicaManager::on_storage_error a second later. The write is repeated then, or when the log is open again.
+// Only note_inferred_start leaves the error to its caller.
 
 #pragma once
 
@@ -22,16 +23,19 @@ namespace castellan::store {
 
 struct Context;
 class Partition;
+class ReplicaManager;
 
 inline constexpr std::string_view offload_mark_name = "castellan.offloaded";
 
+// The log starts before its first segment, or may do so.
+bool needs_offload_mark(Partition& partition);
 // It precedes the change that makes the local log start above the log start.
-void write_offload_mark(Context& context, Partition& partition);
+void write_offload_mark(Context& context, ReplicaManager& partitions, Partition& partition);
 // For a log that was just opened. It also marks a tiered log that an earlier release or Apache Kafka has written.
-void read_offload_mark(Context& context, Partition& partition);
+void read_offload_mark(Context& context, ReplicaManager& partitions, Partition& partition);
 
 // Tiering has ended, so the log start has risen to the first segment. The leader's may not have.
-void note_missing_prefix(Context& context, Partition& partition);
+void note_missing_prefix(Context& context, ReplicaManager& partitions, Partition& partition);
 // The log start is to rise to the first segment, and only the deletion of remote segments explains that. Nothing else
 // would show the cause once the checkpoint has that start. So `then` may raise it only if the mark is synced.
 void note_inferred_start(Context& context, Partition& partition, std::function<void(const Result<void>&)> then);

@@ -59,7 +59,7 @@ void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDi
   else if (partition.log()->lost_end() > 0) store_lost_end(context_, partition);
   else if (lacks_synced || partition.replica().is_incomplete())
     mark_folder(context_, partition, Replica::Folder::shortened);
-  read_offload_mark(context_, partition);
+  read_offload_mark(context_, partitions_, partition);
   partitions_.collect_removals(partition);
   partitions_.note_damage(partition);
   partitions_.lower_checkpoints(partition);

@@ -146,7 +146,7 @@ void LogReopener::install_remote_prefix(Partition& partition, log::RemotePrefix 
     if (!installed) fail_step(reopening, installed.error());
     return false;
   };
-  write_offload_mark(context_, partition);
+  write_offload_mark(context_, partitions_, partition);
   begin(partition, "its log restarts behind the remote tier", Replica::Cause::planned, install);
 }
 

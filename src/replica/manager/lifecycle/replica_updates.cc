@@ -55,7 +55,7 @@ void ReplicaUpdates::apply_config(Partition& partition) {
   const bool ends_tiering = partition.config().remote.is_enabled && !last_config_.config.remote.is_enabled;
   if (ends_tiering) partition.set_tiering_disabled_at(context_.now().monotonic);
   partition.set_config(last_config_.config, server.values.integer("producer.id.expiration.ms"));
-  if (ends_tiering && !partition.offline()) note_missing_prefix(context_, partition);
+  if (ends_tiering && !partition.offline()) note_missing_prefix(context_, partitions_, partition);
   if (traits() != traits_before) {
     partition.waiting.look();  // compaction may be due
     listener_.on_reconfigured(partition);

@@ -57,6 +57,12 @@ struct MissingPrefix {
   int64_t end = 0;
 };
 
+// The attempts to write castellan.offloaded (replica/manager/offload_mark.h). They outlive the open log.
+struct OffloadMarkAttempts {
+  uint32_t latest = 0;
+  uint32_t settled = 0;  // It equals `latest` once the mark is written or no longer needed.
+};
+
 // What Flusher keeps of a partition.
 struct FlushState {
   int64_t required = 0;  // flush.messages or flush.ms: no record below is acknowledged before it is on disk
@@ -211,6 +217,7 @@ class Partition {
   // It is set until the leader has been asked (replica/fetcher/missing_prefixes.h), or the log start moves.
   std::optional<MissingPrefix> missing_prefix() const;
   void set_missing_prefix(std::optional<MissingPrefix> prefix) { missing_prefix_ = prefix; }
+  OffloadMarkAttempts& offload_mark_attempts() { return offload_mark_attempts_; }
   // The log start for the checkpoint. It is lowered before the log gets its missing prefix.
   int64_t log_start_to_store() const { return missing_prefix() ? missing_prefix_->start : log_->log_start_offset(); }
   const FetchPermit& fetch_permit() const { return fetch_permit_; }
@@ -265,6 +272,7 @@ class Partition {
   std::optional<MonotonicTime> elected_at_;
   std::optional<MonotonicTime> tiering_disabled_at_;
   std::optional<MissingPrefix> missing_prefix_;
+  OffloadMarkAttempts offload_mark_attempts_;
   bool internal_ = false;
   config::TopicConfig config_;
   std::shared_ptr<const record::ProduceRules> rules_;
