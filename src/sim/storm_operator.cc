@@ -193,7 +193,8 @@ void Storm::damage(Node& node, Prng& random) {
   std::vector<std::pair<size_t, size_t>> batches;
   for (size_t at = 0; at + record::batch_header_size < bytes->size();) {
     const record::BatchView batch(BytesView(*bytes).subspan(at));
-    if (at + batch.size() > bytes->size()) break;
+    // A power failure can leave a hole of zeros in place of a header.
+    if (batch.size() <= record::batch_header_size || at + batch.size() > bytes->size()) break;
     batches.emplace_back(at, batch.size());
     at += batch.size();
   }
