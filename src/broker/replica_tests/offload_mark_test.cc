@@ -146,6 +146,43 @@ TEST_F(OffloadMark, a_reopened_log_gets_the_mark_that_could_not_be_written) {
   }
 }
 
+TEST_F(OffloadMark, a_log_stays_offline_until_its_mark_can_be_read) {
+  for (const int error : {EMFILE, EIO}) {
+    SCOPED_TRACE(error);
+    infer_start_with([](Operation) { return std::nullopt; });
+    fail_mark([error](Operation) { return std::optional(error); });
+    cluster_->restart(2, [] {});
+    cluster_->run_for(5s);
+    EXPECT_TRUE(cluster_->partition(2, "t").offline());
+    heal_disk();
+    cluster_->elect("t", 1, {1});
+    ASSERT_TRUE(has_copied_from(1));
+  }
+}
+
+TEST_F(OffloadMark, a_reopened_log_keeps_its_start_without_reading_the_mark) {
+  infer_start_with([](Operation) { return std::nullopt; });
+  fail_mark([](Operation) { return std::optional(EMFILE); });
+  cluster_->at(2).partitions().reopener().rescan(cluster_->partition(2, "t"));
+  ASSERT_TRUE(eventually([&] { return !cluster_->partition(2, "t").offline(); }));
+  heal_disk();
+  cluster_->elect("t", 1, {1});
+  EXPECT_TRUE(has_copied_from(1));
+}
+
+TEST_F(OffloadMark, a_shutdown_repeats_a_failed_write) {
+  for (const auto& [is_healed, is_tiered] : {std::pair(true, true), std::pair(true, false), std::pair(false, true)}) {
+    SCOPED_TRACE(fmt::format("healed: {}, tiered: {}", is_healed, is_tiered));
+    begin_with_unwritten_mark();
+    if (!is_tiered) disable_tiering();
+    if (is_healed) cluster_->disk(2).fail_when(nullptr);
+    cluster_->at(2).partitions().close(-1);
+    ASSERT_EQ(cluster_->disk(2).exists(mark), is_healed);
+    if (!is_healed) continue;
+    EXPECT_EQ(as_text(cluster_->disk(2).read_file(mark).value()), is_tiered ? "" : "00000000000000000003");
+  }
+}
+
 TEST_F(OffloadMark, only_the_latest_failed_write_is_repeated) {
   begin_with_unwritten_mark();
   int attempts = 0;

@@ -153,6 +153,24 @@ TEST_F(OutdatedOnlyReplica, a_restart_during_the_wait_reuses_no_offset) {
   expect_archive_and_no_reused_offset();
 }
 
+TEST_F(OutdatedOnlyReplica, nor_does_a_failed_read_of_its_loss_mark) {
+  fail_store(StoreFault::error);
+  restore_old_copy();
+  cluster_->run_for(70s);
+  cluster_->elect("t", -1, {1});
+  cluster_->disk(1).fail_when([](io::MemoryFileSystem::Operation /*operation*/, const std::string& path) {
+    return path.ends_with("t-0/castellan.records-lost") ? std::optional(EMFILE) : std::nullopt;
+  });
+  cluster_->restart(1, [] {});
+  heal_store();
+  cluster_->elect("t", 1, {1});
+  cluster_->run_for(10s);
+  EXPECT_NE(cluster_->produce(1, "t", "new"), ErrorCode::NONE);
+  cluster_->disk(1).fail_when(nullptr);
+  ASSERT_TRUE(eventually([&] { return !cluster_->partition(1, "t").offline(); }));
+  expect_archive_and_no_reused_offset();
+}
+
 TEST_F(OutdatedOnlyReplica, nor_does_the_end_of_tiering) {
   fail_store(StoreFault::error);
   restore_old_copy();

@@ -7,6 +7,7 @@
 #include "common/logging/logger.h"
 #include "replica/manager/bind_to_log.h"
 #include "replica/manager/context.h"
+#include "replica/manager/recovery/loss_mark.h"
 
 namespace castellan::store {
 
@@ -14,9 +15,14 @@ namespace {
 
 std::string offload_mark_path(const Partition& partition) { return partition.log()->folder().path(offload_mark_name); }
 
+Result<std::shared_ptr<io::File>> open_mark(io::FileSystem& files, const std::string& path) {
+  TRY(std::shared_ptr<io::File> file, files.open(path, io::OpenMode::create));
+  return file;
+}
+
 // The width is fixed, so that the offset replaces an earlier one whole.
 Result<std::shared_ptr<io::File>> write_start(io::FileSystem& files, const std::string& path, int64_t start) {
-  TRY(std::shared_ptr<io::File> file, files.open(path, io::OpenMode::create));
+  TRY(auto file, open_mark(files, path));
   TRY_VOID(file->write_at(0, as_bytes(fmt::format("{:020}", start))));
   return file;
 }
@@ -43,10 +49,20 @@ void set_missing_prefix(Partition& partition, int64_t start) {
     partition.set_missing_prefix(MissingPrefix{start, start});
 }
 
-void write_if_needed(Context& context, ReplicaManager& partitions, Partition& partition) {
-  OffloadMarkAttempts& attempts = partition.offload_mark_attempts();
-  if (needs_offload_mark(partition)) write_offload_mark(context, partitions, partition);
-  else attempts.settled = attempts.latest;
+bool needs_mark(Partition& partition) {
+  return partition.missing_prefix() || partition.log()->local().has_remote_prefix();
+}
+
+bool is_settled(Partition& partition) {
+  const OffloadMarkAttempts& attempts = partition.offload_mark_attempts();
+  return attempts.settled == attempts.latest;
+}
+
+Result<void> write_and_sync(io::FileSystem& files, const Partition& partition) {
+  const std::string path = offload_mark_path(partition);
+  const auto prefix = partition.missing_prefix();
+  TRY(const auto file, prefix ? write_start(files, path, prefix->end) : open_mark(files, path));
+  return sync_mark(files, *file, partition.log()->folder().directory());
 }
 
 void on_attempt_ended(Context& context, ReplicaManager& partitions, Partition& partition, uint32_t attempt,
@@ -62,16 +78,12 @@ void on_attempt_ended(Context& context, ReplicaManager& partitions, Partition& p
   const auto retry = [&context, &partitions, attempt, error = written.error()](Partition& same) {
     if (attempt != same.offload_mark_attempts().latest) return;
     partitions.on_storage_error(same, error);
-    if (!same.offline()) write_if_needed(context, partitions, same);
+    if (!same.offline()) write_offload_mark_if_needed(context, partitions, same);
   };
   context.deadlines.add(context.now().monotonic + retry_interval, bind_to_log(partitions, partition, retry));
 }
 
 }  // namespace
-
-bool needs_offload_mark(Partition& partition) {
-  return partition.missing_prefix() || partition.log()->local().has_remote_prefix();
-}
 
 void write_offload_mark(Context& context, ReplicaManager& partitions, Partition& partition) {
   partition.log()->folder().note_changed_names();
@@ -81,28 +93,46 @@ void write_offload_mark(Context& context, ReplicaManager& partitions, Partition&
   };
   if (const auto prefix = partition.missing_prefix())
     return store_start(context, partition, prefix->end, bind_to_log(partitions, partition, end));
-  const auto created = context.files.open(offload_mark_path(partition), io::OpenMode::create);
+  const auto created = open_mark(context.files, offload_mark_path(partition));
   end(partition, created ? Result<void>{} : unexpected(created.error()));
 }
 
-void read_offload_mark(Context& context, ReplicaManager& partitions, Partition& partition) {
+void write_offload_mark_if_needed(Context& context, ReplicaManager& partitions, Partition& partition) {
+  OffloadMarkAttempts& attempts = partition.offload_mark_attempts();
+  if (needs_mark(partition)) write_offload_mark(context, partitions, partition);
+  else attempts.settled = attempts.latest;
+}
+
+void finish_offload_mark(Context& context, Partition& partition) {
+  if (is_settled(partition) || !needs_mark(partition)) return;
+  if (const auto stored = write_and_sync(context.files, partition); !stored)
+    logging::server.error("{} is closed without its offload mark: {}", partition.name(), stored.error().message);
+}
+
+Result<void> read_offload_mark(const Context& context, Partition& partition, const std::string& folder,
+                               std::span<const io::DirectoryEntry> listing) {
+  if (!is_settled(partition)) return {};  // The partition has a later state than the file.
+  TRY(const auto text, read_mark(context, folder, listing, offload_mark_name));
+  if (const auto start = parse_number<int64_t>(text.value_or("")); start && *start > 0)
+    partition.set_missing_prefix(MissingPrefix{*start, *start});
+  return {};
+}
+
+void apply_offload_mark(Context& context, ReplicaManager& partitions, Partition& partition) {
   const bool had_missing_prefix = partition.missing_prefix().has_value();
   partition.set_missing_prefix(std::nullopt);
   log::Log& log = *partition.log();
+  if (had_missing_prefix) set_missing_prefix(partition, log.log_start_offset());
   // The file lacks what this process knew of the log before it was reopened.
-  if (const OffloadMarkAttempts& attempts = partition.offload_mark_attempts(); attempts.settled != attempts.latest) {
-    if (had_missing_prefix || !log.config().is_tiered) set_missing_prefix(partition, log.log_start_offset());
-    return write_if_needed(context, partitions, partition);
+  if (!is_settled(partition)) {
+    if (!log.config().is_tiered) set_missing_prefix(partition, log.log_start_offset());
+    return write_offload_mark_if_needed(context, partitions, partition);
   }
-  if (log.segments().first_offset() == 0) return;
-  const std::string path = offload_mark_path(partition);
-  if (!context.files.exists(path)) return write_if_needed(context, partitions, partition);
-  if (log.local().has_remote_prefix()) return;
-  const auto text = context.files.read_file(path);
-  const bool has_start = text && parse_number<int64_t>(as_text(*text)) == log.log_start_offset();
-  if (has_start) set_missing_prefix(partition, log.log_start_offset());
+  if (had_missing_prefix || log.segments().first_offset() == 0) return;
+  if (!context.files.exists(offload_mark_path(partition)))
+    return write_offload_mark_if_needed(context, partitions, partition);
   // Retention may have moved the start of a tiered log, and an unclean leader may not know that yet.
-  else if (!log.config().is_tiered) note_missing_prefix(context, partitions, partition);
+  if (!log.config().is_tiered && !log.local().has_remote_prefix()) note_missing_prefix(context, partitions, partition);
 }
 
 void note_missing_prefix(Context& context, ReplicaManager& partitions, Partition& partition) {

@@ -8,6 +8,7 @@
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/image_applier.h"
 #include "replica/manager/lifecycle/log_opener.h"
+#include "replica/manager/offload_mark.h"
 #include "replica/manager/replica_manager.h"
 #include "system/io/file_system_sync.h"
 #include "system/io/write_behind_files.h"
@@ -96,6 +97,7 @@ void ReplicaManager::close(int64_t broker_epoch) {
       spdlog::warn("{} is offline, so the next start recovers the logs of {}", partition->name(), directory->path);
       clean = false;
     }
+    for (Partition* partition : open) finish_offload_mark(context_, *partition);
     for (size_t first = 0; first < open.size(); first += closed_together) {
       clean &= close_logs(std::span(open).subspan(first, std::min(closed_together, open.size() - first)));
     }

@@ -39,7 +39,7 @@ Result<void> ReplicaManager::replace_log(Partition& partition, std::unique_ptr<l
   ++directory.partitions;
   partition.set_log(context_.now().monotonic, std::move(log), directory.path);
   write_loss_mark(context_, partition);
-  if (needs_offload_mark(partition)) write_offload_mark(context_, *this, partition);
+  write_offload_mark_if_needed(context_, *this, partition);
   partition.raise_stored_log_start(checkpoint_log_start(partition));  // The move has stored it.
   flusher_.limit_high_watermark(partition);
   collect_removals(partition);

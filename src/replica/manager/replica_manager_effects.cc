@@ -8,7 +8,6 @@
 #include "replica/manager/context.h"
 #include "replica/manager/maintenance/write_group.h"
 #include "replica/manager/partitions/sendable.h"
-#include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/replica_manager.h"
 #include "replica/manager/tiered_log_start.h"
 
@@ -55,7 +54,7 @@ Result<log::AppendResult> ReplicaManager::append(Partition& partition, std::span
 Result<void> ReplicaManager::skip_lost_offsets(Partition& partition) {
   if (partition.replica().folder() != Replica::Folder::shortened) return {};
   const log::Log& log = *partition.log();
-  const int64_t end = std::max(log.lost_end(), read_lost_end(context_, log.folder().directory()));
+  const int64_t end = std::max(log.lost_end(), partition.lost_end());
   if (log.log_end_offset() >= end) return {};
   const auto ready = prepare_append(partition);
   auto skipped = ready ? partition.log()->continue_at(end, context_.now().wall) : ready;

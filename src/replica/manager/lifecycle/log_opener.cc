@@ -59,7 +59,7 @@ void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDi
   else if (partition.log()->lost_end() > 0) store_lost_end(context_, partition);
   else if (lacks_synced || partition.replica().is_incomplete())
     mark_folder(context_, partition, Replica::Folder::shortened);
-  read_offload_mark(context_, partitions_, partition);
+  apply_offload_mark(context_, partitions_, partition);
   partitions_.collect_removals(partition);
   partitions_.note_damage(partition);
   partitions_.lower_checkpoints(partition);
@@ -80,9 +80,6 @@ Result<void> LogOpener::open(Partition& partition, LogManager::Placement found, 
   if (partition.log_id().number == 0) partition.raise_stored_log_start(options.log_start_offset);
   if (!partition.reopening()) partition.set_reopening(std::make_shared<Reopening>());
   partition.reopening()->options = options;
-  const auto folder = directory.state->folder_path(partition.topic_partition());
-  if (const auto marked = read_loss_mark(context_, folder, found.listing))
-    partition.step(Replica::FolderMissing{*marked});
   if (is_relied_on(context_.node_id, metadata)) {
     // A running broker does not register again, so a replica that has lost records must resign.
     if (has_started()) partition.reopening()->expected_end = options.recovery_point;
@@ -90,6 +87,9 @@ Result<void> LogOpener::open(Partition& partition, LogManager::Placement found, 
     eligible_in_error_ |= metadata.directory_of(context_.node_id) == directory_lost && !options.had_records &&
                           !directory.state->recovery_points.contains(partition.topic_partition());
   }
+  const auto folder = directory.state->folder_path(partition.topic_partition());
+  TRY_VOID(read_loss_mark(context_, partition, folder, found.listing));
+  TRY_VOID(read_offload_mark(context_, partition, folder, found.listing));
   std::unique_ptr<log::Log> opened;
   if (options.clean_shutdown) {
     TRY(opened, open_folder(*partition.reopening(), context_.files, folder, partitions_.log_config_of(partition),

@@ -217,6 +217,9 @@ class Partition {
   // It is set until the leader has been asked (replica/fetcher/missing_prefixes.h), or the log start moves.
   std::optional<MissingPrefix> missing_prefix() const;
   void set_missing_prefix(std::optional<MissingPrefix> prefix) { missing_prefix_ = prefix; }
+  // The former end of an only replica that has lost records, or 0 (replica/manager/recovery/loss_mark.h).
+  int64_t lost_end() const { return lost_end_; }
+  void set_lost_end(int64_t offset) { lost_end_ = offset; }
   OffloadMarkAttempts& offload_mark_attempts() { return offload_mark_attempts_; }
   // The log start for the checkpoint. It is lowered before the log gets its missing prefix.
   int64_t log_start_to_store() const { return missing_prefix() ? missing_prefix_->start : log_->log_start_offset(); }
@@ -273,6 +276,7 @@ class Partition {
   std::optional<MonotonicTime> tiering_disabled_at_;
   std::optional<MissingPrefix> missing_prefix_;
   OffloadMarkAttempts offload_mark_attempts_;
+  int64_t lost_end_ = 0;
   bool internal_ = false;
   config::TopicConfig config_;
   std::shared_ptr<const record::ProduceRules> rules_;

@@ -44,26 +44,33 @@ std::string_view folder_mark_of(const Partition& partition) {
 
 }  // namespace
 
-std::optional<Replica::Folder> read_loss_mark(const Context& context, const std::string& folder,
-                                              std::span<const io::DirectoryEntry> listing) {
-  const auto has = [&](std::string_view name) {
-    return listing.empty() ? context.files.exists(io::join(folder, name)) : log::has_entry(listing, name);
-  };
-  if (has(lost_records_mark)) return Replica::Folder::shortened;
-  if (has(unconfirmed_mark)) return Replica::Folder::unconfirmed;
-  return std::nullopt;
+Result<std::optional<std::string>> read_mark(const Context& context, const std::string& folder,
+                                             std::span<const io::DirectoryEntry> listing, std::string_view name) {
+  if (!listing.empty() && !log::has_entry(listing, name)) return std::nullopt;
+  const auto bytes = context.files.read_file(io::join(folder, name));
+  if (bytes) return std::string(as_text(*bytes));
+  if (io::is_not_found(bytes.error())) return std::nullopt;
+  return unexpected(bytes.error());
 }
 
-int64_t read_lost_end(const Context& context, const std::string& folder) {
-  const auto text = context.files.read_file(io::join(folder, lost_records_mark));
-  return text ? parse_number<int64_t>(as_text(*text)).value_or(0) : 0;
+Result<void> read_loss_mark(const Context& context, Partition& partition, const std::string& folder,
+                            std::span<const io::DirectoryEntry> listing) {
+  TRY(const auto lost, read_mark(context, folder, listing, lost_records_mark));
+  if (lost) {
+    partition.step(Replica::FolderMissing{Replica::Folder::shortened});
+    partition.set_lost_end(std::max(partition.lost_end(), parse_number<int64_t>(*lost).value_or(0)));
+    return {};
+  }
+  TRY(const auto unconfirmed, read_mark(context, folder, listing, unconfirmed_mark));
+  if (unconfirmed) partition.step(Replica::FolderMissing{Replica::Folder::unconfirmed});
+  return {};
 }
 
 void store_lost_end(Context& context, Partition& partition) {
   const log::Log& log = *partition.log();
   mark_folder(context, partition, Replica::Folder::shortened);
-  if (log.lost_end() <= read_lost_end(context, log.folder().directory())) return;
-  const std::string text = std::to_string(log.lost_end());
+  partition.set_lost_end(std::max(partition.lost_end(), log.lost_end()));
+  const std::string text = std::to_string(partition.lost_end());
   if (const auto stored = context.files.replace_file(log.folder().path(lost_records_mark), as_bytes(text)); !stored)
     logging::server.warn("{}", stored.error().message);
 }
@@ -83,6 +90,7 @@ void mark_in_sync(Context& context, Partition& partition) {
   for (const std::string_view name : {lost_records_mark, unconfirmed_mark}) {
     if (context.files.exists(partition.log()->folder().path(name))) set_folder_mark(context, partition, name, false);
   }
+  partition.set_lost_end(0);
   partition.step(Replica::InSync{});
 }
 

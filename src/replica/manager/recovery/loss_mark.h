@@ -22,17 +22,19 @@ namespace castellan::store {
 struct Context;
 class Partition;
 
-// It returns shortened, unconfirmed, or nothing for a folder without a mark. `listing` has the folder's entries, or is
-// empty if they are unknown.
-std::optional<partition::Replica::Folder> read_loss_mark(const Context& context, const std::string& folder,
-                                                         std::span<const io::DirectoryEntry> listing);
-// The offset that store_lost_end has written, or 0.
-int64_t read_lost_end(const Context& context, const std::string& folder);
+// It returns the content of any mark file, or nothing if that file does not exist. `listing` has the folder's entries,
+// or is empty if they are unknown.
+Result<std::optional<std::string>> read_mark(const Context& context, const std::string& folder,
+                                             std::span<const io::DirectoryEntry> listing, std::string_view name);
+// It runs before the partition has a log, and gives the partition the state and the lost end that the folder's mark
+// has. The log must not open after an error.
+Result<void> read_loss_mark(const Context& context, Partition& partition, const std::string& folder,
+                            std::span<const io::DirectoryEntry> listing);
 
 // The partition has a log. A failure is only logged, because the replica must serve in order to catch up.
 // This one writes the mark of the replica's present state, if that state has one.
 void write_loss_mark(Context& context, Partition& partition);
-// This one writes Log::lost_end() into the mark. It waits for the sync, because the checkpoints are lowered next.
+// This one writes the highest lost end into the mark. It waits for the sync, because the checkpoints are lowered next.
 void store_lost_end(Context& context, Partition& partition);
 // These two change both the state and the mark.
 void mark_folder(Context& context, Partition& partition, partition::Replica::Folder state);
