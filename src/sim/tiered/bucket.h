@@ -32,6 +32,8 @@ struct Bucket {
   Faults faults;
   std::set<std::string> measured;  // A broker has requested the size of these objects.
   std::set<std::string> removed;
+  // The batches of each segment of which an object has vanished, by the key of its .log.
+  std::map<std::string, Bytes> vanished_segments;
   // A write of these keys has reached the store after a removal, or after its error. No broker can know of it.
   std::set<std::string> written_late;
 };

@@ -81,4 +81,17 @@ const RemoteRecords::Uploaded* RemoteRecords::find(int64_t offset, const log::Le
   return best;
 }
 
+bool RemoteRecords::has_vanished(int64_t offset, int32_t epoch) const {
+  if (records_.contains({offset, epoch})) return false;
+  for (const auto& [key, batches] : environment_.bucket.vanished_segments) {
+    if (!key.starts_with(key_prefix_)) continue;
+    record::BatchScanner scanner(batches);
+    for (auto next = scanner.next(); next && *next; next = scanner.next()) {
+      const bool has_offset = (*next)->base_offset() <= offset && offset < (*next)->next_offset();
+      if (has_offset && environment_.flipped_headers.original_epoch(**next) == epoch) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace castellan::sim::cluster
