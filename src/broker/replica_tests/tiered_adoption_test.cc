@@ -249,6 +249,27 @@ TEST_F(TieredAdoption, an_empty_leader_waits_for_the_rest_of_a_half_copied_bucke
   expect_log({"a", "b", "c"});
 }
 
+TEST_F(TieredAdoption, a_missing_earlier_segment_is_not_skipped_and_hides_no_later_one) {
+  for (const bool loses_catalog : {false, true}) {
+    SCOPED_TRACE(loses_catalog);
+    if (loses_catalog) SetUp();
+    auto middle = cluster_->bucket.objects.extract(keys(".log").at(1));
+    replace_disks();
+    if (loses_catalog) lose_catalog();
+    cluster_->elect("t", 1, {1});
+    ASSERT_TRUE(eventually([&] { return cluster_->isr("t").size() == 2; }));
+    cluster_->run_for(2s);
+    const auto error_at = [this](int64_t offset) {
+      return static_cast<ErrorCode>(fetch_at(1, offset).responses.at(0).partitions.at(0).error_code);
+    };
+    EXPECT_EQ(error_at(1), ErrorCode::KAFKA_STORAGE_ERROR);
+    EXPECT_EQ(error_at(2), ErrorCode::NONE);
+    cluster_->bucket.objects.insert(std::move(middle));
+    ASSERT_TRUE(eventually([&] { return error_at(1) == ErrorCode::NONE; }));
+    expect_log({"a", "b", "c"});
+  }
+}
+
 TEST_F(TieredAdoption, without_the_catalog_the_manifests_show_that_objects_are_missing) {
   const auto all = cluster_->bucket.objects;
   const auto logs = keys(".log");
