@@ -32,8 +32,7 @@ struct Bucket {
   Faults faults;
   std::set<std::string> measured;  // A broker has requested the size of these objects.
   std::set<std::string> removed;
-  // The batches of each segment of which an object has vanished, by the key of its .log.
-  std::map<std::string, Bytes> vanished_segments;
+  std::set<std::string> vanished;  // The store has lost these objects by itself.
   // A write of these keys has reached the store after a removal, or after its error. No broker can know of it.
   std::set<std::string> written_late;
 };

@@ -81,11 +81,15 @@ const RemoteRecords::Uploaded* RemoteRecords::find(int64_t offset, const log::Le
   return best;
 }
 
-bool RemoteRecords::has_vanished(int64_t offset, int32_t epoch) const {
-  if (records_.contains({offset, epoch})) return false;
-  for (const auto& [key, batches] : environment_.bucket.vanished_segments) {
-    if (!key.starts_with(key_prefix_)) continue;
-    record::BatchScanner scanner(batches);
+bool RemoteRecords::has_copy_without_indexes(int64_t offset, int32_t epoch) const {
+  constexpr std::string_view indexes_suffix = ".indexes";
+  const auto& objects = environment_.bucket.contents.objects;
+  for (const std::string& key : environment_.bucket.vanished) {
+    if (!key.starts_with(key_prefix_) || !key.ends_with(indexes_suffix)) continue;
+    const std::string stem = key.substr(0, key.size() - indexes_suffix.size());
+    const auto batches = objects.find(stem + ".log");
+    if (batches == objects.end() || !objects.contains(stem + ".rsm-manifest")) continue;
+    record::BatchScanner scanner(batches->second);
     for (auto next = scanner.next(); next && *next; next = scanner.next()) {
       const bool has_offset = (*next)->base_offset() <= offset && offset < (*next)->next_offset();
       if (has_offset && environment_.flipped_headers.original_epoch(**next) == epoch) return true;

@@ -26,8 +26,8 @@ class RemoteRecords {
   void update();
   // The record of that history, or null if it was never uploaded. Any history fits where the epoch is unknown.
   const Uploaded* find(int64_t offset, const log::LeaderEpochCache& epochs) const;
-  // An object of a segment with this record has vanished, and no whole segment has had the record.
-  bool has_vanished(int64_t offset, int32_t epoch) const;
+  // The bucket has the .log and the manifest of a segment with this record, whose .indexes has vanished.
+  bool has_copy_without_indexes(int64_t offset, int32_t epoch) const;
 
  private:
   std::vector<Uploaded*> read_segment(const std::string& key, BytesView batches);

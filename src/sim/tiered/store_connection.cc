@@ -52,11 +52,7 @@ void StoreConnection::run(uint64_t number) {
   const auto operation = waiting_.extract(number);
   operation.mapped()();
   const auto key = std::exchange(vanishing_, std::nullopt);
-  if (!key) return;
-  Bucket& bucket = environment_.bucket;
-  const auto batches = bucket.contents.objects.find(key->substr(0, key->rfind('.')) + ".log");
-  if (batches != bucket.contents.objects.end()) bucket.vanished_segments.insert(*batches);
-  bucket.contents.objects.erase(*key);
+  if (key && environment_.bucket.contents.objects.erase(*key) > 0) environment_.bucket.vanished.insert(*key);
 }
 
 StoreConnection::Store::Fault StoreConnection::decide(Store::Operation operation, const std::string& key) {

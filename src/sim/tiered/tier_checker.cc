@@ -3,8 +3,6 @@
 
 #include "sim/tiered/tier_checker.h"
 
-#include <ranges>
-
 #include "sim/tiered/tiered_plan.h"
 
 namespace castellan::sim::cluster {
@@ -29,7 +27,7 @@ void TierChecker::check() {
     remote.update();
     if (name.topic == unclean_topic && environment_.plan.has(Disturbance::lost_object)) {
       note_inherited_holes(name);
-      note_truncated_holes(name);
+      note_abandoned_records(name);
     }
     for (const auto& broker : cluster_.brokers) {
       const log::Log* log = cluster_.log_of(broker->id(), name);
@@ -67,30 +65,14 @@ void TierChecker::note_inherited_holes(const TopicPartition& name) {
   });
 }
 
-// An unclean election can truncate the last local copy of a record whose upload has vanished. No replica can upload
-// that record again, and a later unclean leader can still continue behind it. The final read still requires it.
-void TierChecker::note_truncated_holes(const TopicPartition& name) {
-  const RemoteRecords& remote = remote_.at(name);
-  for (const auto& broker : cluster_.brokers) {
-    const log::Log* log = cluster_.log_of(broker->id(), name);
-    if (!log) continue;
-    const LocalLog now{log->segments().start_offset(), log->log_end_offset(), log->leader_epochs()};
-    const LocalLog before = std::exchange(unclean_logs_[broker->id()], now);
-    for (int64_t offset = before.start_offset; offset < before.end_offset; ++offset) {
-      const auto epoch = before.epochs.epoch_for_offset(offset);
-      const bool is_truncated =
-          offset >= now.end_offset || (offset >= now.start_offset && now.epochs.epoch_for_offset(offset) != epoch);
-      if (is_truncated && epoch && remote.has_vanished(offset, *epoch)) truncated_holes_.emplace(offset, *epoch);
-    }
+void TierChecker::note_abandoned_records(const TopicPartition& name) {
+  AbandonedRecords::Replicas replicas;
+  for (const NodeId id : cluster_.metadata(name).state().replicas) {
+    auto& replica = replicas[id.value];
+    if (const log::Log* log = cluster_.log_of(id.value, name))
+      replica = {log->segments().start_offset(), log->log_end_offset(), log->leader_epochs()};
   }
-  std::erase_if(truncated_holes_, [&](const std::pair<int64_t, int32_t>& hole) {
-    const auto has_record = [&hole](const LocalLog& local) {
-      return local.start_offset <= hole.first && hole.first < local.end_offset &&
-             local.epochs.epoch_for_offset(hole.first) == hole.second;
-    };
-    return !remote.has_vanished(hole.first, hole.second) ||
-           std::ranges::any_of(unclean_logs_ | std::views::values, has_record);
-  });
+  abandoned_.update(replicas, cluster_.metadata(name).leader().value);
 }
 
 // It holds for each replica by itself, because any of them may be the last one.
@@ -101,8 +83,10 @@ void TierChecker::check_copies(int broker, const TopicPartition& name, const log
     if ((uploaded && uploaded->copies > 0) || is_due_for_deletion(name, offset, uploaded)) continue;
     if (reader.lost_in_both_tiers.contains({name, offset})) continue;
     if (name.topic == unclean_topic && inherited_holes_.contains(offset)) continue;
+    // No replica can upload an abandoned record again, and a later unclean leader can still continue behind it.
     const auto epoch = log.leader_epochs().epoch_for_offset(offset);
-    if (name.topic == unclean_topic && epoch && truncated_holes_.contains({offset, *epoch})) continue;
+    const bool is_abandoned = name.topic == unclean_topic && epoch && abandoned_.contains(offset, *epoch);
+    if (is_abandoned && remote.has_copy_without_indexes(offset, *epoch)) continue;
     if (!is_current) {  // The world may have run while this checker waited for the partition's lock.
       remote.update();
       return check_copies(broker, name, log, true);

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "sim/cluster/replica_files.h"
+#include "sim/tiered/abandoned_records.h"
 #include "sim/tiered/remote_records.h"
 #include "sim/tiered/tier_reader.h"
 
@@ -40,15 +41,9 @@ class TierChecker {
   TierReader reader;
 
  private:
-  struct LocalLog {
-    int64_t start_offset = 0;
-    int64_t end_offset = 0;
-    log::LeaderEpochCache epochs;
-  };
-
   void check();
   void note_inherited_holes(const TopicPartition& name);
-  void note_truncated_holes(const TopicPartition& name);
+  void note_abandoned_records(const TopicPartition& name);
   void check_copies(int broker, const TopicPartition& name, const log::Log& log, bool is_current);
   bool is_due_for_deletion(const TopicPartition& name, int64_t offset, const RemoteRecords::Uploaded* uploaded);
 
@@ -60,11 +55,10 @@ class TierChecker {
   Cluster& cluster_;
   Workloads& workloads_;
   std::map<TopicPartition, RemoteRecords> remote_;
-  std::map<int, int64_t> unclean_ends_;   // each running broker's log end of the unclean topic, at the last check
-  std::map<int, LocalLog> unclean_logs_;  // each replica of that topic, when it was last seen
+  std::map<int, int64_t> unclean_ends_;  // each running broker's log end of the unclean topic, at the last check
   std::set<int64_t> inherited_holes_;
-  std::set<std::pair<int64_t, int32_t>> truncated_holes_;  // offsets and leader epochs
-  std::set<std::string> unresumed_;                        // topics
+  AbandonedRecords abandoned_;       // of the unclean topic
+  std::set<std::string> unresumed_;  // topics
 };
 
 }  // namespace castellan::sim::cluster
