@@ -4,8 +4,22 @@
 #include "sim/tiered/abandoned_records.h"
 
 #include <algorithm>
+#include <iterator>
 
 namespace castellan::sim::cluster {
+
+namespace {
+
+// Its local records, as offsets and leader epochs.
+std::vector<std::pair<int64_t, int32_t>> records_of(const AbandonedRecords::LocalLog& log) {
+  std::vector<std::pair<int64_t, int32_t>> records;
+  for (int64_t offset = log.start_offset; offset < log.end_offset; ++offset) {
+    if (const auto epoch = log.epochs.epoch_for_offset(offset)) records.emplace_back(offset, *epoch);
+  }
+  return records;
+}
+
+}  // namespace
 
 void AbandonedRecords::update(const Replicas& replicas, int leader) {
   std::erase_if(logs_, [&](const auto& entry) { return !replicas.contains(entry.first); });
@@ -14,27 +28,22 @@ void AbandonedRecords::update(const Replicas& replicas, int leader) {
     if (log) logs_[broker] = *log;
   }
   if (leader >= 0) leader_ = leader;
-  if (const auto leader_log = logs_.find(leader_); leader_log != logs_.end()) {
-    for (const auto& [broker, log] : before) {
-      if (broker != leader_) note_truncation(log, logs_.at(broker), leader_log->second.epochs);
-    }
+  std::set<std::pair<int64_t, int32_t>> others;  // A replica has these, or has lost them in another way.
+  for (const auto& [broker, log] : before) {
+    for (const auto& [offset, epoch] : records_of(log))
+      (is_truncated(broker, offset, epoch) ? records_ : others).emplace(offset, epoch);
   }
-  std::erase_if(records_, [this](const std::pair<int64_t, int32_t>& record) {
-    return std::ranges::any_of(logs_, [&record](const auto& entry) {
-      const LocalLog& log = entry.second;
-      return log.start_offset <= record.first && record.first < log.end_offset &&
-             log.epochs.epoch_for_offset(record.first) == record.second;
-    });
-  });
+  for (const auto& [broker, log] : logs_) std::ranges::copy(records_of(log), std::inserter(others, others.end()));
+  for (const auto& record : others) records_.erase(record);
 }
 
-void AbandonedRecords::note_truncation(const LocalLog& before, const LocalLog& now,
-                                       const log::LeaderEpochCache& leader_epochs) {
-  for (int64_t offset = before.start_offset; offset < before.end_offset; ++offset) {
-    const std::optional<int32_t> epoch = before.epochs.epoch_for_offset(offset);
-    if (!epoch || leader_epochs.epoch_for_offset(offset) <= epoch) continue;
-    if (offset >= now.end_offset || now.epochs.epoch_for_offset(offset) > epoch) records_.emplace(offset, *epoch);
-  }
+// A leader that waits for its archive has begun an epoch too, so only a written record proves a later history.
+bool AbandonedRecords::is_truncated(int broker, int64_t offset, int32_t epoch) const {
+  if (broker == leader_ || !logs_.contains(leader_)) return false;
+  const LocalLog& leader = logs_.at(leader_);
+  if (leader.epochs.epoch_for_offset(std::min(offset, leader.end_offset - 1)) <= epoch) return false;
+  const LocalLog& follower = logs_.at(broker);
+  return offset >= follower.end_offset || follower.epochs.epoch_for_offset(offset) > epoch;
 }
 
 }  // namespace castellan::sim::cluster

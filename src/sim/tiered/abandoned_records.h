@@ -2,7 +2,8 @@
 // Castellan authors
 
 // The records of one partition that an election has given up, and that no replica has on its disk any more. A record
-// counts only if its last replica has truncated it under a leader whose log has a later epoch at that offset. Pure.
+// counts only if its last replicas were followers that truncated it, and their leader had written in a later epoch at
+// or below that offset. Pure.
 
 #pragma once
 
@@ -28,7 +29,7 @@ class AbandonedRecords {
   bool contains(int64_t offset, int32_t epoch) const { return records_.contains({offset, epoch}); }
 
  private:
-  void note_truncation(const LocalLog& before, const LocalLog& now, const log::LeaderEpochCache& leader_epochs);
+  bool is_truncated(int broker, int64_t offset, int32_t epoch) const;
 
   std::map<int, LocalLog> logs_;
   int leader_ = -1;                                // It stays while the partition has no leader.

@@ -58,9 +58,28 @@ TEST_F(Abandonment, an_emptied_follower_abandons_nothing_of_the_leaders_history)
   EXPECT_EQ(abandoned(), none);
 }
 
-TEST_F(Abandonment, an_empty_leader_explains_no_truncation) {
-  records.update({{1, LocalLog{}}, {2, truncated}}, 1);
-  EXPECT_EQ(abandoned(), none);
+TEST_F(Abandonment, only_a_written_record_of_a_later_epoch_explains_a_truncation) {
+  const auto truncate_under = [this](const LocalLog& leader) {
+    records.update({{1, leader}, {2, whole}}, 1);
+    records.update({{1, leader}, {2, truncated}}, 1);
+    return abandoned();
+  };
+  EXPECT_EQ(truncate_under(log_of(0, 0, {{2, 0}})), none);
+  EXPECT_EQ(truncate_under(log_of(0, 3, {{1, 0}, {2, 3}})), none);
+  EXPECT_EQ(truncate_under(log_of(0, 7, {{0, 0}})), none);
+  EXPECT_EQ(truncate_under(log_of(0, 4, {{1, 0}, {2, 3}})), replaced);
+}
+
+TEST_F(Abandonment, only_local_records_count) {
+  records.update({{1, diverged}, {2, log_of(4, 5, {{1, 0}})}}, 1);
+  records.update({{1, diverged}, {2, LocalLog{}}}, 1);
+  EXPECT_EQ(abandoned(), std::vector<int64_t>{4});
+}
+
+TEST_F(Abandonment, it_lasts_when_a_later_leader_continues_behind_the_records) {
+  records.update({{1, diverged}, {2, truncated}}, 1);
+  records.update({{1, diverged}, {2, log_of(5, 6, {{1, 0}, {3, 5}})}}, 2);
+  EXPECT_EQ(abandoned(), replaced);
 }
 
 TEST_F(Abandonment, a_leader_cannot_abandon_its_own_records) {
@@ -68,8 +87,9 @@ TEST_F(Abandonment, a_leader_cannot_abandon_its_own_records) {
   EXPECT_EQ(abandoned(), none);
 }
 
-TEST_F(Abandonment, local_retention_abandons_nothing) {
-  records.update({{1, diverged}, {2, log_of(4, 5, {{1, 0}})}}, 1);
+TEST_F(Abandonment, local_retention_abandons_nothing_even_beside_a_truncation) {
+  records.update({{1, diverged}, {2, whole}, {3, whole}}, 1);
+  records.update({{1, diverged}, {2, truncated}, {3, log_of(4, 5, {{1, 0}})}}, 1);
   EXPECT_EQ(abandoned(), none);
 }
 
