@@ -97,6 +97,7 @@ void BrokerMachine::format_directory(const std::string& directory, Uuid id) {
 void BrokerMachine::replace_directory(const std::string& directory, std::optional<Uuid> id) {
   if (!id) id = log::read_meta_properties(disk_.memory(), directory).value()->directory_id;
   CHECK(disk_.memory().remove_all(directory).has_value());
+  ++disk_replacements;
   format_directory(directory, *id);
 }
 

@@ -91,6 +91,7 @@ bool Storm::restore_old_copy(BrokerMachine& victim) {
   if (environment_.trace) environment_.trace("storm: broker {} gets an old copy of its disks", victim.id());
   for (const std::string& directory : victim.directories())
     CHECK(files.remove_all(directory) && copy_directory(copy, files, directory));
+  ++victim.disk_replacements;
   later(up_to(3000), [&victim] { victim.start(); });
   return true;
 }

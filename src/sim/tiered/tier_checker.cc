@@ -7,6 +7,14 @@
 
 namespace castellan::sim::cluster {
 
+namespace {
+
+std::pair<int64_t, int32_t> record_at(const log::Log& log, int64_t offset) {
+  return {offset, log.leader_epochs().epoch_for_offset(offset).value_or(record::no_leader_epoch)};
+}
+
+}  // namespace
+
 void TierChecker::start() {
   if (!environment_.plan.tiered) return;
   std::vector<TopicPartition> partitions;
@@ -26,8 +34,8 @@ void TierChecker::check() {
   for (auto& [name, remote] : remote_) {
     remote.update();
     if (name.topic == unclean_topic && environment_.plan.has(Disturbance::lost_object)) {
+      note_discarded_records(name);
       note_inherited_holes(name);
-      note_abandoned_records(name);
     }
     for (const auto& broker : cluster_.brokers) {
       const log::Log* log = cluster_.log_of(broker->id(), name);
@@ -52,12 +60,16 @@ void TierChecker::note_inherited_holes(const TopicPartition& name) {
     if (start < log->log_end_offset() && log->leader_epochs().epoch_for_offset(start) != epoch) continue;
     for (int64_t offset = former_end; offset < start; ++offset) {
       const RemoteRecords::Uploaded* uploaded = remote_.at(name).find(offset, log->leader_epochs());
-      if (!uploaded || uploaded->copies == 0) inherited_holes_.insert(offset);
+      if (!uploaded || uploaded->copies == 0) inherited_holes_.insert(record_at(*log, offset));
     }
   }
-  // The excuse ends when the last replica deletes the offset.
+  // The excuse ends when no replica has the offset. It lasts if no broker has caused that, and the bucket can still
+  // serve the record.
   const auto replicas = cluster_.metadata(name).state().replicas;
-  std::erase_if(inherited_holes_, [&](int64_t offset) {
+  std::erase_if(inherited_holes_, [&](const std::pair<int64_t, int32_t>& hole) {
+    const int64_t offset = hole.first;
+    if (!discarded_.contains(offset, hole.second) && remote_.at(name).has_copy_without_indexes(offset, hole.second))
+      return false;
     return std::ranges::none_of(replicas, [&](NodeId id) {
       const log::Log* log = cluster_.log_of(id.value, name);
       return !log || (log->segments().start_offset() <= offset && offset < log->log_end_offset());
@@ -65,14 +77,15 @@ void TierChecker::note_inherited_holes(const TopicPartition& name) {
   });
 }
 
-void TierChecker::note_abandoned_records(const TopicPartition& name) {
-  AbandonedRecords::Replicas replicas;
+void TierChecker::note_discarded_records(const TopicPartition& name) {
+  DiscardedRecords::Replicas replicas;
   for (const NodeId id : cluster_.metadata(name).state().replicas) {
     auto& replica = replicas[id.value];
     if (const log::Log* log = cluster_.log_of(id.value, name))
-      replica = {log->segments().start_offset(), log->log_end_offset(), log->leader_epochs()};
+      replica = {log->segments().start_offset(), log->log_end_offset(), log->leader_epochs(),
+                 cluster_.broker(id.value).disk_replacements};
   }
-  abandoned_.update(replicas, cluster_.metadata(name).leader().value);
+  discarded_.update(replicas, cluster_.metadata(name).leader().value);
 }
 
 // It holds for each replica by itself, because any of them may be the last one.
@@ -82,11 +95,7 @@ void TierChecker::check_copies(int broker, const TopicPartition& name, const log
     const RemoteRecords::Uploaded* uploaded = remote.find(offset, log.leader_epochs());
     if ((uploaded && uploaded->copies > 0) || is_due_for_deletion(name, offset, uploaded)) continue;
     if (reader.lost_in_both_tiers.contains({name, offset})) continue;
-    if (name.topic == unclean_topic && inherited_holes_.contains(offset)) continue;
-    // No replica can upload an abandoned record again, and a later unclean leader can still continue behind it.
-    const auto epoch = log.leader_epochs().epoch_for_offset(offset);
-    const bool is_abandoned = name.topic == unclean_topic && epoch && abandoned_.contains(offset, *epoch);
-    if (is_abandoned && remote.has_copy_without_indexes(offset, *epoch)) continue;
+    if (name.topic == unclean_topic && inherited_holes_.contains(record_at(log, offset))) continue;
     if (!is_current) {  // The world may have run while this checker waited for the partition's lock.
       remote.update();
       return check_copies(broker, name, log, true);

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "sim/cluster/replica_files.h"
-#include "sim/tiered/abandoned_records.h"
+#include "sim/tiered/discarded_records.h"
 #include "sim/tiered/remote_records.h"
 #include "sim/tiered/tier_reader.h"
 
@@ -43,7 +43,7 @@ class TierChecker {
  private:
   void check();
   void note_inherited_holes(const TopicPartition& name);
-  void note_abandoned_records(const TopicPartition& name);
+  void note_discarded_records(const TopicPartition& name);
   void check_copies(int broker, const TopicPartition& name, const log::Log& log, bool is_current);
   bool is_due_for_deletion(const TopicPartition& name, int64_t offset, const RemoteRecords::Uploaded* uploaded);
 
@@ -56,9 +56,9 @@ class TierChecker {
   Workloads& workloads_;
   std::map<TopicPartition, RemoteRecords> remote_;
   std::map<int, int64_t> unclean_ends_;  // each running broker's log end of the unclean topic, at the last check
-  std::set<int64_t> inherited_holes_;
-  AbandonedRecords abandoned_;       // of the unclean topic
-  std::set<std::string> unresumed_;  // topics
+  std::set<std::pair<int64_t, int32_t>> inherited_holes_;  // offsets and leader epochs
+  DiscardedRecords discarded_;                             // of the unclean topic
+  std::set<std::string> unresumed_;                        // topics
 };
 
 }  // namespace castellan::sim::cluster
