@@ -34,11 +34,15 @@ void DiscardedRecords::update(const Replicas& replicas, int leader) {
     }
   }
   for (const auto& [broker, log] : logs_) {
-    for (const auto& record : records_of(log)) discarded_[broker].erase(record);
+    for (const auto& record : records_of(log)) {
+      seen_.insert(record);
+      discarded_[broker].erase(record);
+    }
   }
 }
 
-bool DiscardedRecords::contains(int64_t offset, int32_t epoch) const {
+bool DiscardedRecords::may_contain(int64_t offset, int32_t epoch) const {
+  if (!seen_.contains({offset, epoch})) return true;
   return std::ranges::any_of(discarded_, [&](const auto& entry) { return entry.second.contains({offset, epoch}); });
 }
 

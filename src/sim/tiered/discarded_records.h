@@ -27,14 +27,16 @@ class DiscardedRecords {
   using Replicas = std::map<int, std::optional<LocalLog>>;
 
   void update(const Replicas& replicas, int leader);
-  bool contains(int64_t offset, int32_t epoch) const;
+  // A record that no update has seen may have been written and removed between two of them.
+  bool may_contain(int64_t offset, int32_t epoch) const;
 
  private:
   bool is_truncated(int broker, int64_t offset, int32_t epoch) const;
 
   std::map<int, LocalLog> logs_;
   int leader_ = -1;                                                 // It stays while the partition has no leader.
-  std::map<int, std::set<std::pair<int64_t, int32_t>>> discarded_;  // each broker's offsets and leader epochs
+  std::set<std::pair<int64_t, int32_t>> seen_;                      // offsets and leader epochs
+  std::map<int, std::set<std::pair<int64_t, int32_t>>> discarded_;  // by broker
 };
 
 }  // namespace castellan::sim::cluster

@@ -26,10 +26,10 @@ class Discarding : public testing::Test {
  protected:
   void SetUp() override { records.update({{1, truncated}, {2, whole}}, 2); }
 
-  Offsets discarded(int32_t epoch = 1) const {
+  Offsets discarded() const {
     Offsets offsets;
-    for (int64_t offset = 0; offset < 10; ++offset) {
-      if (records.contains(offset, epoch)) offsets.push_back(offset);
+    for (int64_t offset = 0; offset < whole.end_offset; ++offset) {
+      if (records.may_contain(offset, 1)) offsets.push_back(offset);
     }
     return offsets;
   }
@@ -45,7 +45,7 @@ class Discarding : public testing::Test {
 TEST_F(Discarding, a_follower_may_truncate_only_what_a_later_epoch_has_replaced) {
   records.update({{1, diverged}, {2, log_of(0, 2, {{1, 0}})}}, 1);
   EXPECT_EQ(discarded(), Offsets{2});
-  EXPECT_EQ(discarded(2), none);
+  EXPECT_FALSE(records.may_contain(3, 2));
 }
 
 TEST_F(Discarding, the_follower_may_have_copied_the_later_epoch_and_the_leader_may_be_gone) {
@@ -67,11 +67,32 @@ TEST_F(Discarding, only_a_written_record_of_a_later_epoch_explains_a_truncation)
   EXPECT_EQ(truncate_under(log_of(0, 4, {{1, 0}, {2, 3}})), none);
 }
 
-TEST_F(Discarding, a_restart_behind_the_remote_tier_counts_for_the_local_records) {
-  records = {};
+TEST_F(Discarding, an_earlier_epoch_of_the_follower_or_an_unseen_leader_explains_nothing) {
+  records.update({{1, diverged}, {2, log_of(0, 5, {{0, 0}})}}, 1);
+  EXPECT_TRUE(records.may_contain(3, 1));
+  records.update({{2, whole}}, 2);
+  records.update({{2, truncated}, {3, std::nullopt}}, 3);
+  EXPECT_EQ(discarded(), tail);
+}
+
+TEST_F(Discarding, a_restart_behind_the_remote_tier_counts) {
   const LocalLog restarted = log_of(5, 6, {{1, 0}, {2, 5}});
-  records.update({{1, restarted}, {2, log_of(3, 5, {{1, 0}})}}, 1);
-  records.update({{1, restarted}, {2, restarted}}, 1);
+  records.update({{1, truncated}, {2, restarted}, {3, restarted}}, 3);
+  EXPECT_EQ(discarded(), (Offsets{0, 1, 2, 3, 4}));
+}
+
+TEST_F(Discarding, a_record_that_was_never_seen_is_not_cleared) {
+  records.update({{1, truncated}, {2, log_of(7, 8, {{1, 0}})}}, 2);
+  EXPECT_TRUE(records.may_contain(6, 1));
+  EXPECT_FALSE(records.may_contain(7, 1));
+  EXPECT_TRUE(records.may_contain(7, 2));
+}
+
+TEST_F(Discarding, an_earlier_replacement_of_the_disk_explains_nothing) {
+  for (LocalLog log : {whole, truncated}) {
+    log.disk_replacements = 1;
+    records.update({{2, log}}, 2);
+  }
   EXPECT_EQ(discarded(), tail);
 }
 
@@ -92,7 +113,7 @@ TEST_F(Discarding, a_loss_during_a_restart_counts_unless_the_disk_was_replaced) 
   records.update({{1, truncated}, {2, truncated}}, 1);
   EXPECT_EQ(discarded(), tail);
   with_new_disk.update({{1, truncated}, {2, LocalLog{.disk_replacements = 1}}}, 1);
-  EXPECT_FALSE(with_new_disk.contains(3, 1));
+  EXPECT_FALSE(with_new_disk.may_contain(3, 1));
 }
 
 TEST_F(Discarding, a_reassignment_neither_counts_nor_clears_an_earlier_loss) {

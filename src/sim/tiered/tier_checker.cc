@@ -68,8 +68,10 @@ void TierChecker::note_inherited_holes(const TopicPartition& name) {
   const auto replicas = cluster_.metadata(name).state().replicas;
   std::erase_if(inherited_holes_, [&](const std::pair<int64_t, int32_t>& hole) {
     const int64_t offset = hole.first;
-    if (!discarded_.contains(offset, hole.second) && remote_.at(name).has_copy_without_indexes(offset, hole.second))
-      return false;
+    const int32_t epoch = hole.second;
+    const bool is_faultless =
+        epoch < cluster_.metadata(name).leader_epoch().value && !discarded_.may_contain(offset, epoch);
+    if (is_faultless && remote_.at(name).has_copy_without_indexes(offset, epoch)) return false;
     return std::ranges::none_of(replicas, [&](NodeId id) {
       const log::Log* log = cluster_.log_of(id.value, name);
       return !log || (log->segments().start_offset() <= offset && offset < log->log_end_offset());
