@@ -59,6 +59,7 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {voter_not_probed, "voter-not-probed", "A voter is added without asking whether anybody is at the address given."},
     {observer_not_synced, "observer-not-synced", "A controller that is no voter does not sync what it fetches, although the leader may count it as a voter already."},
     {own_address_not_told, "own-address-not-told", "A voter whose address has changed does not send the new address to the leader."},
+    {own_address_told_late, "own-address-told-late", "A voter with a new address sends it after two fetch timeouts, and is ready before that."},
     {leader_on_first_listener, "leader-on-first-listener", "A request on another listener gets the leader's address on the first listener."},
 
     {snapshot_without_voters, "snapshot-without-voters", "A log that begins anew at a snapshot forgets who the voters are."},
@@ -80,6 +81,7 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {metadata_hole_taken_for_damage, "metadata-hole-taken-for-damage", "A hole in the unacknowledged end of the metadata log counts as damage."},
     {restart_forgets_committed, "restart-forgets-committed", "After a restart, a replica truncates its metadata log below its snapshot."},
     {empty_leader_takes_over, "empty-leader-takes-over", "A leader raises its epoch above that of a replica whose log has later epochs than its own."},
+    {no_op_tail_refused, "no-op-tail-refused", "A replica refuses a leader that lacks its committed NoOpRecords."},
 
     {answer_before_commit, "answer-before-commit", "The controller answers when it has decided, not when that is committed."},
     {answer_on_lost_leadership, "answer-on-lost-leadership", "A controller that loses its leadership answers what waits as if it were committed."},
@@ -202,6 +204,8 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {lost_folder_stays_eligible, "lost-folder-stays-eligible", "A broker that starts without the folder of a replica registers as after a clean shutdown."},
     {only_last_epoch_compared, "only-last-epoch-compared", "The comparison of logs sees only where the last epoch of each log starts."},
     {timeout_without_last_leader, "timeout-without-last-leader", "Without the last leader's log, a timeout ends the wait for the other replicas."},
+    {silent_broker_elected, "silent-broker-elected", "A new controller elects a broker that has sent it no heartbeat."},
+    {elected_folder_not_created, "elected-folder-not-created", "A broker that is elected without the folder of its replica does not create the folder."},
 });
 
 // Name by name, so that the enumeration and the table cannot drift apart.

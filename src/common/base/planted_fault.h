@@ -70,6 +70,7 @@ enum class Fault : uint8_t {
   voter_not_probed,
   observer_not_synced,
   own_address_not_told,
+  own_address_told_late,
   leader_on_first_listener,
   // Snapshots
   snapshot_without_voters,
@@ -91,6 +92,7 @@ enum class Fault : uint8_t {
   metadata_hole_taken_for_damage,
   restart_forgets_committed,
   empty_leader_takes_over,
+  no_op_tail_refused,
   // The controller
   answer_before_commit,
   answer_on_lost_leadership,
@@ -217,6 +219,8 @@ enum class Fault : uint8_t {
   lost_folder_stays_eligible,
   only_last_epoch_compared,
   timeout_without_last_leader,
+  silent_broker_elected,
+  elected_folder_not_created,
   count_,
 };
 
