@@ -22,8 +22,6 @@ COLUMNS = {"kafka": "Apache Kafka 4.4", "castellan": "Castellan"}
 # Each has a benchmark, its question, and the label in the README.
 HEADLINES = (
     ("keyed", "16 partitions, no keys: highest rate", "Records without keys with a p99 below 50 ms"),
-    ("keyed", "100 partitions, keys: highest rate", "Keyed records with a p99 below 50 ms"),
-    ("replication", "produced, acks=all", "Large batches with `acks=all`"),
     ("replication", "kill -9 of a leader to the next write", "Broker crash, until its partitions accept records"),
     ("replication", "kill -9 of the active controller to a new topic", "Controller crash, until a topic is created"),
     ("start", "first start", "First start of one node, until it responds"),
