@@ -64,6 +64,10 @@ void Lifecycle::register_broker() {
     to.port = listener.port;
     to.security_protocol = static_cast<int16_t>(listener.protocol);
   }
+  // The controllers watch the first address for a crash (metadata/controller/broker_watch.h).
+  std::ranges::stable_partition(request.listeners, [this](const auto& listener) {
+    return listener.name == broker_.static_server().inter_broker_listener_name;
+  });
   const bool unstable = broker_.static_server().values.boolean("unstable.feature.versions.enable");
   for (const auto& feature : image::features()) {
     if (feature.name == image::metadata_version_feature) continue;

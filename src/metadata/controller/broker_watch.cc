@@ -38,8 +38,10 @@ void BrokerWatch::follow(const image::Cluster& cluster, MonotonicTime now) {
            return;
          }
          const auto known = brokers_.find(id);
-         if (known != brokers_.end() && known->second.epoch == broker->epoch) return;
-         Broker& watched = brokers_[id] = {.epoch = broker->epoch};
+         if (known != brokers_.end() && known->second.epoch == broker->epoch &&
+             known->second.endpoints == broker->endpoints)
+           return;
+         Broker& watched = brokers_[id] = {.epoch = broker->epoch, .endpoints = broker->endpoints};
          for (const image::Endpoint& endpoint : broker->endpoints) {
            watched.addresses.push_back({.host = endpoint.host,
                                         .port = endpoint.port,
@@ -77,17 +79,20 @@ void BrokerWatch::lost_touch(NodeId id, BrokerEpoch epoch, MonotonicTime now) {
 void BrokerWatch::out_of_touch(Broker& broker, MonotonicTime now, Duration pause) {
   if (!broker.in_touch) return;
   broker.in_touch = false;
-  for (Address& address : broker.addresses) address.refused = false;
   broker.refusals = 0;
   broker.pause = pause;
   broker.next_round = now;
 }
 
-// A round begins when the attempts of the one before, and those of learning, are over.
+const BrokerWatch::Address* BrokerWatch::watched_address(const Broker& broker) {
+  const auto found = std::ranges::find_if(broker.addresses, &Address::accepts);
+  return found == broker.addresses.end() ? nullptr : &*found;
+}
+
+// A round begins when the attempt of the one before is over.
 bool BrokerWatch::round_due(const Broker& broker) {
-  return !broker.in_touch && std::ranges::any_of(broker.addresses, &Address::accepts) &&
-         std::ranges::none_of(broker.addresses,
-                              [](const Address& address) { return address.accepts && address.attempt != 0; });
+  const Address* watched = watched_address(broker);
+  return !broker.in_touch && watched != nullptr && watched->attempt == 0;
 }
 
 std::vector<BrokerWatch::Attempt> BrokerWatch::take_attempts(MonotonicTime now) {
@@ -97,9 +102,8 @@ std::vector<BrokerWatch::Attempt> BrokerWatch::take_attempts(MonotonicTime now) 
     const bool round = round_due(broker) && broker.next_round <= now;
     for (Address& address : broker.addresses) {
       const bool learning = !address.accepts && address.attempt == 0 && address.tries_left > 0 && address.next <= now;
-      if (!learning && !(round && address.accepts)) continue;
+      if (!learning && !(round && &address == watched_address(broker))) continue;
       address.attempt = ++last_attempt_;
-      address.refused = false;
       attempts_[address.attempt] = id;
       attempts.push_back({address.attempt, address.host, address.port});
     }
@@ -123,14 +127,11 @@ void BrokerWatch::tried(uint64_t number, Outcome outcome, MonotonicTime now, con
     address->pause *= 2;
     return;
   }
-  address->refused = outcome == Outcome::REFUSED;
-  if (round_due(broker)) end_round(found->first, broker, now);
+  if (!broker.in_touch && &*address == watched_address(broker)) end_round(found->first, broker, outcome, now);
 }
 
-void BrokerWatch::end_round(NodeId id, Broker& broker, MonotonicTime now) {
-  const bool all_refused =
-      std::ranges::all_of(broker.addresses, [](const Address& address) { return !address.accepts || address.refused; });
-  if (!all_refused) {
+void BrokerWatch::end_round(NodeId id, Broker& broker, Outcome outcome, MonotonicTime now) {
+  if (outcome != Outcome::REFUSED) {
     broker.refusals = 0;
     broker.next_round = now + broker.pause;
     broker.pause = next_backoff(broker.pause, round_pause, round_pause_max);

@@ -9,11 +9,14 @@
 // says nothing (a firewall refuses, an advertised `localhost` is another machine), nor does silence, which a lost
 // packet looks like.
 //
+// The first address that has accepted is the watched one. Castellan's brokers register their inter-broker listener
+// first. An address for clients may be a load balancer, which accepts whether or not the broker runs.
+//
 //   in touch --its connection ended, or this controller has just become the active one--> out of touch
 //   out of touch --heartbeat--> in touch
-//   out of touch --every address that once accepted refuses, twice, 50 ms apart--> gone: to be fenced
+//   out of touch --the watched address refuses, twice, 50 ms apart--> gone: to be fenced
 //
-// While a broker is out of touch its addresses are tried again and again, more and more rarely: it may die before its
+// While a broker is out of touch that address is tried again and again, more and more rarely: it may die before its
 // next heartbeat. Who is taken for gone and lives is unfenced by its next heartbeat. The session stays for everything
 // else.
 //
@@ -78,21 +81,23 @@ class BrokerWatch {
     MonotonicTime next;    // not tried before
     Duration pause{0};
     uint64_t attempt = 0;  // in flight; 0: none
-    bool refused = false;  // in this round
   };
   struct Broker {
     BrokerEpoch epoch{-1};
+    std::vector<image::Endpoint> endpoints;  // as registered
     std::vector<Address> addresses;
     bool in_touch = true;
-    // While the broker is out of contact, each round probes all its addresses that accept connections.
+    // While the broker is out of contact, each round probes the watched address.
     MonotonicTime next_round;
     Duration pause{0};
-    int refusals = 0;  // rounds in a row in which all refused
+    int refusals = 0;  // rounds in a row in which it refused
   };
 
   // `pause`: between its first rounds.
   void out_of_touch(Broker& broker, MonotonicTime now, Duration pause);
-  void end_round(NodeId id, Broker& broker, MonotonicTime now);
+  void end_round(NodeId id, Broker& broker, Outcome outcome, MonotonicTime now);
+  // Returns null while no address has accepted.
+  static const Address* watched_address(const Broker& broker);
   static bool round_due(const Broker& broker);
 
   NodeId self_;

@@ -86,14 +86,43 @@ TEST_F(BrokerWatchTest, a_new_active_controller_asks_for_all_it_has_not_heard_fr
   EXPECT_EQ(run(milliseconds(600)), (Gone{{NodeId{2}, BrokerEpoch{20}}})) << "it died before its first heartbeat here";
 }
 
-TEST_F(BrokerWatchTest, one_address_that_accepts_keeps_a_broker) {
+TEST_F(BrokerWatchTest, a_later_address_that_refuses_says_nothing) {
   watch.claim(now);
   for (const int32_t id : {1, 2}) watch.heard_from(NodeId{id}, cluster.broker(NodeId{id})->epoch);
-  listening = {102};
+  listening = {101};
   lose(1);
   EXPECT_TRUE(run(milliseconds(5000)).empty());
   listening.clear();
   EXPECT_EQ(run(milliseconds(600)), first_gone) << "it is looked after until its next heartbeat";
+}
+
+TEST_F(BrokerWatchTest, a_load_balancer_behind_the_first_address_does_not_keep_a_broker) {
+  watch.claim(now);
+  listening.erase(101);
+  EXPECT_EQ(run(milliseconds(60)), first_gone);
+}
+
+TEST_F(BrokerWatchTest, a_later_address_is_watched_if_the_first_never_accepted) {
+  listening.insert(302);
+  put(3, 30);
+  run(milliseconds(0));
+  watch.claim(now);
+  EXPECT_TRUE(run(milliseconds(5000)).empty());
+  listening.erase(302);
+  EXPECT_EQ(run(milliseconds(600)), (Gone{{NodeId{3}, BrokerEpoch{30}}}));
+}
+
+TEST_F(BrokerWatchTest, a_listener_that_the_broker_has_removed_is_not_watched) {
+  image::BrokerRegistration changed = *cluster.broker(NodeId{1});
+  changed.endpoints.erase(changed.endpoints.begin());
+  cluster.brokers.set(NodeId{1}, std::move(changed));
+  watch.follow(cluster, now);
+  listening.erase(101);
+  run(milliseconds(0));
+  watch.claim(now);
+  EXPECT_TRUE(run(milliseconds(5000)).empty());
+  listening.erase(102);
+  EXPECT_EQ(run(milliseconds(600)), first_gone);
 }
 
 TEST_F(BrokerWatchTest, silence_says_nothing) {
