@@ -168,6 +168,11 @@ void Lifecycle::on_heartbeat(const Result<wire::BrokerHeartbeatResponse>& respon
 
 void Lifecycle::on_controller_changed() {
   log_reporter_.repeat_all();
+  // The new controller decides within one session timeout which brokers have returned.
+  if (state_ == State::registering) {
+    attempts_ = 0;
+    if (!in_flight_) again_in({});
+  }
   hurry();
 }
 

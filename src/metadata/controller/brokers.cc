@@ -9,6 +9,7 @@
 #include "common/base/planted_fault.h"
 #include "common/config/server_config.h"
 #include "metadata/controller/broker_changes.h"
+#include "metadata/controller/departure_order.h"
 #include "metadata/image/endpoints.h"
 #include "protocol/wire/log_reports.h"
 #include "protocol/wire/messages/broker_registration_request.h"
@@ -25,6 +26,11 @@ namespace castellan::controller {
 namespace {
 
 using image::BrokerRegistration;
+
+// A registration that waits for a silent broker is refused after this time, so that the log names the cause.
+constexpr std::chrono::seconds max_registration_delay{1};
+// The fencing of a restarted broker that waits for a silent one is tried again after this time.
+constexpr std::chrono::milliseconds fencing_retry_interval{50};
 
 Result<void> check_directories(const Context& context, const wire::BrokerRegistrationRequest& request) {
   if (request.log_dirs.empty()) return fail(ErrorCode::INVALID_REGISTRATION, "No directories specified in request");
@@ -171,10 +177,15 @@ void append_registration(const Context& context, Heartbeats& heartbeats, const w
   result.reply = Reply::of(std::move(response));
 }
 
-// Nothing if the broker is fenced, has another epoch, or is about to be fenced anyway.
-std::optional<ControllerResult> fence_without_request(const Context& context, NodeId id, BrokerEpoch epoch, std::string_view reason) {
+// Nothing if the broker is fenced, has another epoch, is about to be fenced anyway, or must wait for a silent broker.
+std::optional<ControllerResult> fence_without_request(const Context& context, Heartbeats& heartbeats, NodeId id, BrokerEpoch epoch, std::string_view reason) {
   const BrokerRegistration* broker = context.image.cluster.broker(id);
   if (broker == nullptr || broker->epoch != epoch || broker->fenced || context.changes->is_departing(id)) return std::nullopt;
+  if (find_earlier_departure(context, *broker) != no_node) {
+    heartbeats.expire_session(id, epoch, context.now.monotonic + fencing_retry_interval);
+    return std::nullopt;
+  }
+  heartbeats.end_session(id, epoch);
   ControllerResult result = begin_fencing(context, *broker);
   result.notes.push_back(fmt::format("Broker {} at epoch {} is fenced: {}", id, epoch, reason));
   return result;
@@ -194,14 +205,22 @@ Result<const BrokerRegistration*> broker_at_epoch(const Image& image, int32_t id
 ControllerResult register_broker(const Context& context, Heartbeats& heartbeats, const wire::BrokerRegistrationRequest& request, int16_t version) {
   const NodeId id(request.broker_id);
   if (context.changes->has_change_of(id)) return {.is_postponed = true};
+  const BrokerRegistration* existing = context.image.cluster.broker(id);
+  const bool is_restart = existing != nullptr && existing->incarnation_id.value != request.incarnation_id;
+  if (is_restart && request.cluster_id == context.settings.cluster_id) heartbeats.note_restart(*existing);
   ControllerResult result;
   if (const auto checked = check_registration(context, heartbeats, request); !checked) {
     refuse_registration(request.broker_id, checked.error(), result);
     return result;
   }
-  const BrokerRegistration* existing = context.image.cluster.broker(id);
-  if (existing != nullptr && existing->incarnation_id.value == request.incarnation_id) {
+  if (existing != nullptr && !is_restart) {
     append_registration(context, heartbeats, request, result);
+    return result;
+  }
+  if (const NodeId silent = is_restart ? find_earlier_departure(context, *existing) : no_node; silent != no_node) {
+    if (context.postponed_for < max_registration_delay) return {.is_postponed = true};
+    const auto reason = fmt::format("It waits until broker {} has contacted this controller or is fenced, so that no partition depends on that broker alone", silent);
+    refuse_registration(request.broker_id, {ErrorCode::DUPLICATE_BROKER_REGISTRATION, reason}, result);
     return result;
   }
   // Stored "none" is -2 where the request's is -1, so that none never counts as a clean shutdown.
@@ -222,7 +241,7 @@ std::optional<ControllerResult> fence_one_stale_broker(const Context& context, H
   while (const auto expired = heartbeats.expired(context.now.monotonic)) {
     const auto& [id, epoch] = *expired;
     heartbeats.end_session(id, epoch);
-    if (auto result = fence_without_request(context, id, epoch, "its session has run out")) return result;
+    if (auto result = fence_without_request(context, heartbeats, id, epoch, "its session has run out")) return result;
   }
   return std::nullopt;
 }
@@ -232,10 +251,7 @@ ControllerResult fence_gone_broker(const Context& context, Heartbeats& heartbeat
     heartbeats.expire_session(id, epoch, context.now.monotonic);
     return {};
   }
-  auto result = fence_without_request(context, id, epoch, "it is gone, its addresses refuse connections");
-  if (!result) return {};
-  heartbeats.end_session(id, epoch);
-  return std::move(*result);
+  return fence_without_request(context, heartbeats, id, epoch, "it is gone, its addresses refuse connections").value_or(ControllerResult{});
 }
 
 ControllerResult unregister_broker(const Context& context, Heartbeats& heartbeats, const wire::UnregisterBrokerRequest& request) {

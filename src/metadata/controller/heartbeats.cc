@@ -20,7 +20,7 @@ void Heartbeats::rolled_back(const image::Cluster& cluster, MonotonicTime now) {
   for (const auto& [id, broker] : cluster.brokers) {
     if (!broker.fenced) contacts_.try_emplace({id, broker.epoch}, expired_contact(now));
   }
-  for (auto& [id, broker] : brokers_) broker = {.epoch = broker.epoch, .metadata_offset = broker.metadata_offset};
+  for (auto& [id, broker] : brokers_) broker = {.epoch = broker.epoch, .metadata_offset = broker.metadata_offset, .presence = broker.presence};
 }
 
 void Heartbeats::stood_still(Duration time, MonotonicTime now) {
@@ -65,6 +65,11 @@ Heartbeats::Broker& Heartbeats::know(const Registration& broker) {
   return kept;
 }
 
+Heartbeats::Presence Heartbeats::presence(const Registration& broker) const {
+  const Broker* kept = known(broker);
+  return kept == nullptr ? Presence::silent : kept->presence;
+}
+
 BrokerControlState Heartbeats::state(const Registration& broker) const {
   if (broker.fenced) return BrokerControlState::FENCED;
   const Broker* kept = known(broker);
@@ -93,6 +98,7 @@ BrokerControlState Heartbeats::next_state(const image::Cluster& cluster, const R
 void Heartbeats::has_read(const Registration& broker, Offset metadata_offset) {
   Broker& kept = know(broker);
   kept.metadata_offset = metadata_offset;
+  kept.presence = Presence::sends_heartbeats;
   if (broker.fenced) kept.shutdown_offset.reset();
 }
 

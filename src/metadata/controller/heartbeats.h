@@ -68,6 +68,15 @@ class Heartbeats {
   MonotonicTime next_expiry() const;
   std::optional<MonotonicTime> last_contact(NodeId id, BrokerEpoch epoch) const;
 
+  // --- what this controller has heard from a broker (departure_order.h)
+  enum class Presence {
+    silent,
+    restarted,  // Another incarnation has asked to register since the last heartbeat.
+    sends_heartbeats,
+  };
+  Presence presence(const Registration& broker) const;
+  void note_restart(const Registration& broker) { know(broker).presence = Presence::restarted; }
+
   // --- states
   BrokerControlState state(const Registration& broker) const;
   BrokerControlState next_state(const image::Cluster& cluster, const Registration& broker, const HeartbeatRequest& request) const;
@@ -90,6 +99,7 @@ class Heartbeats {
   struct Broker {
     BrokerEpoch epoch{-1};
     Offset metadata_offset{-1};
+    Presence presence = Presence::silent;
     std::optional<Offset> shutdown_offset;
     bool elections_due = true;
     std::optional<int32_t> static_min_isr;
