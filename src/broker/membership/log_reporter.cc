@@ -63,6 +63,11 @@ std::vector<wire::LogReport> LogReporter::take() {
 void LogReporter::add_report(const TopicIdPartition& id, std::vector<wire::LogReport>& reports) {
   const store::Partition* partition = broker_.partitions().hosted(id);
   if (!partition || partition->leader() != no_node) return;
+  // The resignation of a replica without its folder would end an election that this report had caused.
+  const bool is_resigning = partition->replica().folder() == store::Replica::Folder::lost &&
+                            partition->replica().has_resigned() &&
+                            !partition->metadata().directory_of(broker_.node_id()).value.is_reserved();
+  if (is_resigning) return;
   wire::LogReport& report = reports.emplace_back(report_log(partition->replica(), outline_of_log(*partition)));
   report.partition = id;
   report.leader_epoch = partition->leader_epoch();

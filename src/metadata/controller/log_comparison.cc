@@ -57,7 +57,7 @@ class LogComparison {
     if (!best->is_electable) return {Action::wait, best->id};
     if (const Candidate* late = first({pending}); late && input_.waited < input_.timeout * timeouts_for_pending_report)
       return {Action::wait_until_timeout, late->id};
-    if (const Candidate* away = first({absent}); away && input_.waited < input_.timeout)
+    if (const Candidate* away = first_that_may_return(); away && input_.waited < input_.timeout)
       return {Action::wait_until_timeout, away->id};
     for (const Candidate& other : input_.candidates) {
       if (has_records(other) && !is_proven_to_cover(*best, records_to_keep(other)))
@@ -75,9 +75,9 @@ class LogComparison {
     if (input_.mode == RecoveryMode::forced || input_.waited >= limit) return {Action::elect, best->id};
     if (const Candidate* late = first({pending})) return {Action::wait_until_timeout, late->id};
     if (best->state == silent) return {Action::elect, best->id};  // as Apache Kafka does
-    if (const Candidate* away = first({absent})) return {Action::wait_until_timeout, away->id};
+    if (const Candidate* away = first_that_may_return()) return {Action::wait_until_timeout, away->id};
     const LogComparison of_all(input_, Ranked::all);
-    const Candidate* best_of_all = of_all.best_of([](const Candidate& /*each*/) { return true; });
+    const Candidate* best_of_all = of_all.best_of([](const Candidate& each) { return !each.is_unregistered; });
     if (!best_of_all->is_electable) return {Action::wait_until_timeout, best_of_all->id};
     return {Action::elect, best->id};
   }
@@ -174,6 +174,12 @@ class LogComparison {
 
   const Candidate* first(std::initializer_list<State> states) const {
     const auto found = std::ranges::find_first_of(input_.candidates, states, {}, &Candidate::state);
+    return found == input_.candidates.end() ? nullptr : &*found;
+  }
+
+  const Candidate* first_that_may_return() const {
+    const auto found = std::ranges::find_if(
+        input_.candidates, [](const Candidate& each) { return each.state == absent && !each.is_unregistered; });
     return found == input_.candidates.end() ? nullptr : &*found;
   }
 

@@ -33,7 +33,8 @@ struct Candidate {
   State state = State::absent;
   ReportedLog log;
   bool is_damaged = false;
-  bool is_electable = false;  // its broker is unfenced, and its directory is online
+  bool is_electable = false;     // its broker is unfenced, and can serve the replica
+  bool is_unregistered = false;  // an operator has taken its broker out of the cluster
 };
 
 enum class RecoveryMode : uint8_t {

@@ -36,6 +36,7 @@ Candidate damaged(Candidate candidate) {
 }
 const Candidate empty = log(-1, 0);
 const Candidate absent{.state = State::absent};
+const Candidate unregistered{.state = State::absent, .is_unregistered = true};
 const Candidate pending{.state = State::pending, .is_electable = true};
 const Candidate silent{.state = State::silent, .is_electable = true};
 const Candidate replaced{.state = State::replaced, .is_electable = true};
@@ -89,6 +90,9 @@ const Case cases[] = {
   {"and so is its report",               safe, {log(4, 90), log(4, 90), pending},           3, forever, wait(3)},
   {"another replica is awaited",         safe, {absent, log(4, 90), log(4, 80)},            3, 29, timed(1)},
   {"until the timeout",                  safe, {absent, log(4, 90), log(4, 80)},            3, 30, elect(2)},
+  {"an unregistered broker is not",      safe, {unregistered, log(4, 90), log(4, 80)},      3, 0, elect(2)},
+  {"unless it has led last",             safe, {unregistered, log(4, 90), log(4, 80)},      1, forever, wait(1)},
+  {"or may have the only copy",          safe, {unregistered, log(4, 90), replaced},        3, forever, wait(1)},
   {"a starting broker is awaited",       safe, {pending, log(4, 90), log(4, 80)},           3, 299, timed(1)},
   {"for ten timeouts",                   safe, {pending, log(4, 90), log(4, 80)},           3, 300, elect(2)},
   {"a log that is known to be better",   safe, {fenced(log(4, 90)), log(4, 80)},            2, forever, wait(1)},
@@ -133,6 +137,7 @@ const Case cases[] = {
   {"reports are awaited",                unclean, {log(4, 80), pending},                    none, 4, timed(2)},
   {"absent brokers are awaited",         unclean, {log(4, 80), log(4, 90), absent},         3, 4, timed(3)},
   {"for five seconds",                   unclean, {log(4, 80), log(4, 90), absent},         3, 5, elect(2)},
+  {"unregistered ones are not",          unclean, {empty, empty, unregistered},             3, 0, elect(1)},
   {"a better log is awaited",            unclean, {log(4, 80), fenced(log(4, 90))},         2, 4, timed(2)},
   {"for five seconds too",               unclean, {log(4, 80), fenced(log(4, 90))},         2, 5, elect(1)},
   {"so is an emptied one",               unclean, {fenced(emptied(9, 85)), log(4, 88)},     1, 4, timed(1)},

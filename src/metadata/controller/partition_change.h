@@ -58,6 +58,7 @@ struct PartitionRules {
   image::MetadataVersion version;
   int32_t min_isr = 1;
   bool elr_enabled = false;
+  std::function<bool(NodeId)> acceptable_broker;  // as acceptable_leader, whatever the replica's directory
 };
 
 // The partition has no leader, and each replica may lack committed records.

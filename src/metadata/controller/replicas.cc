@@ -11,10 +11,16 @@ namespace castellan::controller {
 
 namespace {
 
-bool is_acceptable_leader(const Context& context, const PartitionState& partition, NodeId id, const BrokerGoing& going) {
-  if (id == going.removed || id == going.unclean_shutdown) return false;
+// Returns null if the broker may lead nothing.
+const image::BrokerRegistration* find_acceptable_broker(const Context& context, NodeId id, const BrokerGoing& going) {
+  if (id == going.removed || id == going.unclean_shutdown) return nullptr;
   const image::BrokerRegistration* broker = context.image.cluster.broker(id);
-  if (broker == nullptr || (id != going.added && !context.is_active(*broker))) return false;
+  return broker != nullptr && (id == going.added || context.is_active(*broker)) ? broker : nullptr;
+}
+
+bool is_acceptable_leader(const Context& context, const PartitionState& partition, NodeId id, const BrokerGoing& going) {
+  const image::BrokerRegistration* broker = find_acceptable_broker(context, id, going);
+  if (broker == nullptr) return false;
   for (size_t i = 0; i < partition.directories.size(); ++i) {
     if (partition.replicas[i] == id) return context.is_online(*broker, partition.directories[i]);
   }
@@ -36,7 +42,8 @@ PartitionRules rules_for(const Context& context, const image::Topic& topic, cons
           .default_directory = [&context](NodeId id) { return default_directory(context, id); },
           .version = context.metadata_version(),
           .min_isr = effective_min_isr(context, topic),
-          .elr_enabled = context.elr_enabled()};
+          .elr_enabled = context.elr_enabled(),
+          .acceptable_broker = [&context](NodeId id) { return find_acceptable_broker(context, id, {}) != nullptr; }};
 }
 
 void append_leader_and_isr_changes(const Context& context, std::span<const PartitionKey> partitions, const BrokerGoing& going, MetadataRecords& records) {
@@ -48,6 +55,7 @@ void append_leader_and_isr_changes(const Context& context, std::span<const Parti
       topic = context.image.topics.topic(key.topic);
       rules = rules_for(context, *topic, now);
       rules.acceptable_leader = [&](NodeId id) { return is_acceptable_leader(context, now, id, going); };
+      rules.acceptable_broker = [&](NodeId id) { return find_acceptable_broker(context, id, going) != nullptr; };
     }
     topic->partition(key.partition)->copy_to(now);
     PartitionTarget target(now);

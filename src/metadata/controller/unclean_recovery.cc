@@ -15,7 +15,7 @@ constexpr size_t max_recovery_notes = 20;
 
 std::string candidate_text(const Candidate& candidate) {
   switch (candidate.state) {
-    case Candidate::State::absent: return "is unavailable";
+    case Candidate::State::absent: return candidate.is_unregistered ? "is unregistered" : "is unavailable";
     case Candidate::State::pending: return "has not reported yet";
     case Candidate::State::silent: return "cannot report";
     case Candidate::State::replaced: return "has lost its folder";
@@ -43,11 +43,21 @@ NodeId last_leader_of(const PartitionState& partition) {
   return last.size() == 1 && image::contains(partition.replicas, last.front()) ? last.front() : no_node;
 }
 
-bool is_in_online_directory(const image::BrokerRegistration& broker, const PartitionState& partition) {
+DirectoryId assigned_directory(const PartitionState& partition, NodeId replica) {
   for (size_t i = 0; i < partition.directories.size(); ++i) {
-    if (partition.replicas[i] == broker.id) return broker.has_online_directory(partition.directories[i]);
+    if (partition.replicas[i] == replica) return partition.directories[i];
   }
-  return true;
+  return directory_migrating;
+}
+
+bool can_be_elected(const Candidate& candidate, const PartitionState& partition, const PartitionRules& rules,
+                    RecoveryMode mode) {
+  if (candidate.state == Candidate::State::absent) return false;
+  if (candidate.state != Candidate::State::replaced || assigned_directory(partition, candidate.id) != directory_lost)
+    return rules.acceptable_leader(candidate.id);
+  // Its broker has resigned, because the folder is gone from a directory that had it. Consumers of an only replica
+  // must not get an empty log because of such a mistake.
+  return (partition.replicas.size() > 1 || mode != RecoveryMode::safe) && rules.acceptable_broker(candidate.id);
 }
 
 }  // namespace
@@ -87,7 +97,7 @@ Candidate UncleanRecovery::candidate(const Context& context, const Leaderless& k
                                      NodeId id) const {
   using enum Candidate::State;
   const image::BrokerRegistration* broker = context.image.cluster.broker(id);
-  if (!broker) return {.id = id, .state = absent};
+  if (!broker) return {.id = id, .state = absent, .is_unregistered = true};
   if (can_report_.contains(id) && !can_report(id))
     return {.id = id, .state = image::contains(known.replaced, id) ? replaced : silent};
   const auto found = known.reports.find(id);
@@ -100,7 +110,7 @@ Candidate UncleanRecovery::candidate(const Context& context, const Leaderless& k
   if (log.condition == wire::LogCondition::replaced) return {.id = id, .state = replaced};
   if (log.condition == wire::LogCondition::offline) return {.id = id, .state = absent};
   // The broker is about to assign the replica to its directory, or to report that this has failed.
-  if (!is_in_online_directory(*broker, partition)) return {.id = id, .state = absent};
+  if (!broker->has_online_directory(assigned_directory(partition, id))) return {.id = id, .state = absent};
   return {.id = id,
           .state = reported,
           .log = {log.end, log.history},
@@ -117,7 +127,7 @@ NodeId UncleanRecovery::choose_leader(const Context& context, const image::Topic
                         .timeout = timeout_};
   for (const NodeId id : partition.replicas) {
     Candidate& added = comparison.candidates.emplace_back(candidate(context, known, partition, id));
-    added.is_electable = added.state != Candidate::State::absent && rules.acceptable_leader(id);
+    added.is_electable = can_be_elected(added, partition, rules, mode);
   }
   const Verdict verdict = compare_logs(comparison);
   if (std::exchange(known.verdict, verdict) != verdict) note(topic.name, key.partition, comparison, verdict);
@@ -196,7 +206,13 @@ std::optional<MetadataRecord> change_or_recover_partition(const Context& context
   if (mode == RecoveryMode::safe && !has_no_complete_replica(leaderless)) return record;
   PartitionTarget recovered = target;
   recovered.recovered_leader = context.unclean_recovery->choose_leader(context, topic, key, leaderless, rules, mode);
-  return recovered.recovered_leader == no_node ? record : change_partition(key, now, std::move(recovered), rules);
+  if (recovered.recovered_leader == no_node) return record;
+  // No controller of Apache Kafka withdraws a resignation. So this tells the broker to create an empty log.
+  if (assigned_directory(leaderless, recovered.recovered_leader) == directory_lost) {
+    recovered.directories[recovered.recovered_leader] = directory_unassigned;
+    recovered.recovery = image::LeaderRecoveryState::RECOVERING;
+  }
+  return change_partition(key, now, std::move(recovered), rules);
 }
 
 }  // namespace castellan::controller

@@ -9,6 +9,7 @@
 #include "protocol/wire/messages/assign_replicas_to_dirs_response.h"
 #include "protocol/wire/messages/elect_leaders_request.h"
 #include "protocol/wire/messages/elect_leaders_response.h"
+#include "protocol/wire/messages/unregister_broker_request.h"
 
 namespace castellan::controller {
 namespace unclean_recovery_test {
@@ -182,6 +183,43 @@ TEST_P(UncleanRecoveryTest, an_empty_replica_is_elected_and_counted_when_all_dis
   for (const int32_t id : {3, 2, 1}) start_with(id, new_disk);
   EXPECT_EQ(leader(), 3);
   EXPECT_EQ(cluster_.last.empty_elections, 1U);
+}
+
+TEST_P(UncleanRecoveryTest, a_replica_that_has_resigned_for_its_folder_is_elected_when_no_copy_is_left) {
+  stop_all();
+  for (const int32_t id : {3, 2, 1}) {
+    restart(id);
+    assign(id, directory_lost.value);
+    report(id, new_disk);
+  }
+  EXPECT_EQ(leader(), 3);
+  EXPECT_EQ(cluster_.partition("t").directory_of(NodeId{3}), directory_unassigned);
+  EXPECT_EQ(cluster_.partition("t").directory_of(NodeId{2}), directory_lost);
+  EXPECT_EQ(cluster_.partition("t").recovery(), image::LeaderRecoveryState::RECOVERING);
+}
+
+TEST_P(UncleanRecoveryTest, an_only_replica_that_has_resigned_for_its_folder_needs_a_forced_election) {
+  wire::AlterPartitionReassignmentsRequest request;
+  request.topics.push_back({.name = "t", .partitions = {{.replicas = Ids{3}}}});
+  cluster_.begin(request);
+  stop_all();
+  restart(3);
+  assign(3, directory_lost.value);
+  report(3, new_disk);
+  pass(600s, {3});
+  EXPECT_EQ(leader(), -1);
+  EXPECT_FALSE(force_is_postponed(0s));
+  EXPECT_EQ(leader(), 3);
+  EXPECT_EQ(cluster_.partition("t").directory_of(NodeId{3}), directory_unassigned);
+}
+
+TEST_P(UncleanRecoveryTest, an_unregistered_broker_is_not_awaited) {
+  stop_all();
+  cluster_.begin(wire::UnregisterBrokerRequest{.broker_id = 1});
+  start_with(2, 90);
+  start_with(3, 80);
+  EXPECT_EQ(leader(), 2);
+  EXPECT_TRUE(cluster_.last.notes.back().contains("replica 1 is unregistered"));
 }
 
 TEST_P(UncleanRecoveryTest, a_new_controller_compares_too_and_needs_the_reports_again) {

@@ -24,6 +24,10 @@ std::string with_runbook(std::string_view action, std::string_view page) {
   return fmt::format("{}. See doc/operations/runbooks/{}.md.", action, page);
 }
 
+constexpr std::string_view forced_election =
+    "To continue without the records that only an unavailable replica has, run kafka-leader-election.sh "
+    "--election-type unclean";
+
 bool has_sizes(const Directory& directory) {
   return directory.is_online && directory.total_bytes > 0 && directory.free_bytes >= 0;
 }
@@ -217,23 +221,28 @@ std::optional<Explanation> storage_fault(const Cluster& cluster, const Replica& 
 }
 
 Explanation why_not_leader(const Cluster& cluster, const Partition& partition, const Replica& replica) {
-  if (auto fault = replica_fault(cluster, replica)) return *fault;
+  if (auto fault = replica_fault(cluster, replica)) {
+    fault->remedy += " " + with_runbook(forced_election, "offline-partitions");
+    return *fault;
+  }
   const NodeId id = replica.broker;
   const auto may_lead = [](const Replica& one) { return one.is_in_sync || one.is_eligible; };
   if (!may_lead(replica) && std::ranges::any_of(partition.replicas, may_lead)) {
     return {
         id, reason::not_eligible,
         fmt::format("Broker {} is running, but may lack committed records: it is in neither the ISR nor the ELR.", id),
-        with_runbook("Bring back a replica of the ISR or the ELR. An unclean election can lose records",
+        with_runbook(fmt::format("Bring back a replica of the ISR or the ELR. {}", forced_election),
                      "offline-partitions")};
   }
   if (cluster.lacks_quorum_leader) return explain_lost_quorum();
-  return {id, reason::unknown,
-          fmt::format("Broker {} is running, and it is unknown why it does not lead. The controller may be waiting to "
-                      "compare the replicas' logs.",
-                      id),
-          with_runbook("Check that the quorum has a leader, and search its log for \"Unclean recovery of\"",
-                       "offline-partitions")};
+  return {
+      id, reason::unknown,
+      fmt::format("Broker {} is running, and it is unknown why it does not lead. The controller may be waiting to "
+                  "compare the replicas' logs.",
+                  id),
+      with_runbook(fmt::format("Check that the quorum has a leader, and search its log for \"Unclean recovery of\". {}",
+                               forced_election),
+                   "offline-partitions")};
 }
 
 Explanation why_out_of_sync(const Cluster& cluster, const Partition& partition, const Replica& replica) {

@@ -22,14 +22,19 @@ bool Eligibility::others_have_records() const {
 MissingFolder decide_missing_folder(const Eligibility& eligibility, bool is_remembered) {
   using enum Replica::Folder;
   const bool is_trusted = eligibility.replicas > 1 && eligibility.counts_as_complete();
-  if (is_remembered && !eligibility.others_have_records()) return {lost, is_trusted};
+  if (is_remembered && !is_folder_due(eligibility, lost)) return {lost, is_trusted};
   return {eligibility.leader == no_node ? deferred : recreated,
           is_trusted && !planted(Fault::lost_folder_stays_eligible)};
 }
 
 bool is_folder_due(const Eligibility& eligibility, Replica::Folder folder) {
   if (folder == Replica::Folder::deferred) return eligibility.leader != no_node;
-  return folder == Replica::Folder::lost && eligibility.others_have_records();
+  if (folder != Replica::Folder::lost) return false;
+  // A controller of Apache Kafka may elect this replica before its resignation arrives, whatever the others have. Only
+  // a comparison of the logs withdraws the resignation.
+  const bool has_won_comparison = eligibility.leader == eligibility.self && eligibility.is_recovering &&
+                                  eligibility.is_unassigned && !planted(Fault::elected_folder_not_created);
+  return has_won_comparison || eligibility.others_have_records();
 }
 
 wire::LogReport report_log(const Replica& replica, const std::optional<LogOutline>& log) {

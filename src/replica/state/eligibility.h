@@ -26,6 +26,7 @@ struct Eligibility {
   std::span<const NodeId> isr;
   std::span<const NodeId> elr;
   bool is_recovering = false;
+  bool is_unassigned = false;  // The replica has no directory, and none is recorded as lost.
 
   // The controller may elect this replica of a starting broker without a comparison of the logs.
   bool counts_as_complete() const;

@@ -21,6 +21,18 @@ TEST(Eligibility, a_member_of_the_elr_without_a_folder_registers_as_after_a_cras
   }
 }
 
+TEST(Eligibility, a_lost_folder_of_a_leader_is_replaced_only_if_a_comparison_has_withdrawn_its_resignation) {
+  const std::vector self{NodeId{1}};
+  Eligibility elected{.self = self[0], .leader = self[0], .replicas = 3, .isr = self, .is_recovering = true};
+  EXPECT_FALSE(is_folder_due(elected, Replica::Folder::lost));
+  EXPECT_EQ(decide_missing_folder(elected, true).outcome, Replica::Folder::lost);
+  elected.is_unassigned = true;
+  EXPECT_TRUE(is_folder_due(elected, Replica::Folder::lost));
+  EXPECT_EQ(decide_missing_folder(elected, true).outcome, Replica::Folder::recreated);
+  elected.is_recovering = false;
+  EXPECT_FALSE(is_folder_due(elected, Replica::Folder::lost));
+}
+
 TEST(Eligibility, a_report_has_the_epochs_up_to_the_last_record) {
   const auto report = report_log({}, LogOutline{0, 20, 40, {{0, 0}, {1, 10}, {3, 20}, {4, 30}, {7, 40}}});
   EXPECT_EQ(report.end, (wire::LogEnd{4, 30, 40}));

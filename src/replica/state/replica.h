@@ -77,7 +77,8 @@ class Replica {
   // What has become of its folder since the broker's previous run.
   enum class Folder : uint8_t {
     present,
-    // This directory had records in it. The replica is offline until another one is known to have them.
+    // This directory had records in it. The replica resigns, and is offline until another one is known to have them,
+    // or until it wins a comparison of the logs.
     lost,
     // No directory knows of it, as on a new disk, and the partition has no leader. The folder is made when there is
     // one. Until then its absence shows at each start that the replica has lost its log, and is not merely empty.

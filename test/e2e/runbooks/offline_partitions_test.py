@@ -75,7 +75,7 @@ class OfflinePartitions(unittest.TestCase):
         self.cluster.kill(self.first)
         start(self.second, self.third)
         self.assertEqual(self.column(self.second, "LastKnownElr"), str(node_id(self.first)))
-        OFFLINE.run("kafka-leader-election.sh", {"HOST:PORT": self.second.bootstrap})
+        OFFLINE.run("--topic orders", {"HOST:PORT": self.second.bootstrap})
         self.assertIs(self.records.leader(), self.third)
         self.assertEqual(self.cluster.counter(UNCLEAN_ELECTIONS), 1)
 

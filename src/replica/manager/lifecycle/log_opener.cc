@@ -16,6 +16,12 @@ namespace castellan::store {
 
 namespace {
 
+constexpr const char* advice_for_lost_replica =
+    "It is copied again when another replica leads, which may take an unclean election";
+constexpr const char* advice_for_lost_only_replica =
+    "Restore it and restart this broker. To continue without its records, run kafka-leader-election.sh "
+    "--election-type unclean. Under a controller of Apache Kafka, create an empty folder and restart instead";
+
 // Other replicas would truncate their logs to match this one, without a comparison.
 bool is_relied_on(NodeId self, const image::Partition& metadata) {
   return metadata.replicas().size() > 1 &&
@@ -167,10 +173,9 @@ Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Pa
     const auto missing = decide_missing_folder(eligibility, made || needs_restart);
     if (missing.outcome != Replica::Folder::lost) continue;
     note_missing(missing);
-    const auto* way_out = metadata.replicas().size() > 1
-                              ? "It is copied again when another replica leads, which may take an unclean election"
-                              : "To go on without its records make the folder by hand and restart, or delete the topic";
-    if (needs_restart) way_out = "Restart this broker, so that no election waits for this replica";
+    const auto* way_out = needs_restart ? "Restart this broker, so that no election waits for this replica"
+                          : metadata.replicas().size() > 1 ? advice_for_lost_replica
+                                                           : advice_for_lost_only_replica;
     return refused(fmt::format("its folder {} is lost. {}", directory->state->folder_path(name), way_out));
   }
   LogManager::Placement chosen = logs_.choose_directory(partition, assigned, old);

@@ -201,8 +201,9 @@ void Resignations::watch_slow_directory(const std::string& path) {
 
 void Resignations::report_offline(Partition& partition) {
   const auto* metadata = context_.image().topics.partition({partition.id().topic, partition.index()});
-  // A single replica stays the leader, and returns the error to its clients.
-  if (!metadata || metadata->replicas().size() < 2) return;
+  // A single replica stays the leader, and returns the error to its clients. Without its folder it resigns, so that an
+  // operator can accept the loss by an unclean election.
+  if (!metadata || (metadata->replicas().size() < 2 && partition.replica().folder() != Replica::Folder::lost)) return;
   // The heartbeats report an offline directory.
   const auto* directory = logs_.directories().by_id(metadata->directory_of(context_.node_id));
   if (!directory || directory->online()) report(partition, directory_lost);

@@ -16,7 +16,8 @@ inline partition::Eligibility eligibility_of(NodeId self, const image::Partition
           .replicas = metadata.replicas().size(),
           .isr = metadata.isr(),
           .elr = metadata.elr(),
-          .is_recovering = metadata.recovery() == image::LeaderRecoveryState::RECOVERING};
+          .is_recovering = metadata.recovery() == image::LeaderRecoveryState::RECOVERING,
+          .is_unassigned = metadata.directory_of(self) == directory_unassigned};
 }
 
 }  // namespace castellan::store
