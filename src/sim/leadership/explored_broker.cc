@@ -33,9 +33,11 @@ partition::PartitionMetadata metadata_of(const ExploredController& controller) {
 
 void ExploredBroker::start(const Moment& moment) {
   ExploredController& controller = moment.controller;
+  has_contacted_controller = true;
+  if (!controller.register_broker(id, disk.directory, disk.is_clean)) return;
   is_running = sends_heartbeats = true;
+  disk.is_clean = false;
   last_report.reset();
-  controller.register_broker(id, disk.directory, std::exchange(disk.is_clean, false));
   if (!image::contains(controller.partition().replicas(), id)) return;
   hosted = {{id, replica_lag_max}, {}};
   if (disk.has_folder) return open(moment);
@@ -106,8 +108,9 @@ void ExploredBroker::review(const Moment& moment) {
 
 void ExploredBroker::heartbeat(const Moment& moment) {
   ExploredController& controller = moment.controller;
+  const bool is_first = !std::exchange(has_contacted_controller, true);
   if (!hosted || controller.partition().leader() != no_node) {
-    if (controller.broker(id).fenced) controller.heartbeat(id, std::nullopt);
+    if (is_first || controller.broker(id).fenced) controller.heartbeat(id, std::nullopt);
     return;
   }
   std::optional<partition::LogOutline> outline;

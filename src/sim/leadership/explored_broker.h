@@ -46,7 +46,8 @@ class ExploredBroker {
  public:
   explicit ExploredBroker(NodeId broker_id) : id(broker_id) {}
 
-  // It registers and opens its replica. Its next `follow_metadata` unfences it.
+  // Registers and opens the replica. The next `follow_metadata` unfences the broker. It stays stopped if the controller
+  // refuses the registration.
   void start(const Moment& moment);
   void stop(bool is_clean, bool keeps_high_watermark);
   // It applies the controller's image, and sends what follows from that.
@@ -63,6 +64,7 @@ class ExploredBroker {
   std::optional<HostedReplica> hosted;
   bool is_running = true;
   bool sends_heartbeats = true;                // It has found the active controller.
+  bool has_contacted_controller = true;        // with a heartbeat or a registration
   std::optional<wire::LogReport> last_report;  // which that controller still counts
 
  private:

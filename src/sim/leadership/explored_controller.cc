@@ -84,7 +84,7 @@ void ExploredController::create_topic(const std::vector<DirectoryId>& directorie
                       {.version = 1, .message = std::move(created)}}});
 }
 
-void ExploredController::register_broker(NodeId id, DirectoryId directory, bool is_clean) {
+bool ExploredController::register_broker(NodeId id, DirectoryId directory, bool is_clean) {
   wire::BrokerRegistrationRequest request{.broker_id = id.value,
                                           .incarnation_id = Uuid{1, static_cast<uint64_t>(image_.last_offset.value)},
                                           .features = {{"metadata.version", 1, metadata_level}, {elr_feature, 0, 1}},
@@ -95,7 +95,9 @@ void ExploredController::register_broker(NodeId id, DirectoryId directory, bool 
   }
   request.unknown_tagged_fields = {wire::encode_log_reports({})};
   const auto reply = commit(controller::register_broker(context(), heartbeats_, request, 4));
-  CHECK(reply.as<wire::BrokerRegistrationResponse>().error_code == 0);
+  const auto error = static_cast<ErrorCode>(reply.as<wire::BrokerRegistrationResponse>().error_code);
+  CHECK(error == ErrorCode::NONE || error == ErrorCode::DUPLICATE_BROKER_REGISTRATION);
+  return error == ErrorCode::NONE;
 }
 
 void ExploredController::heartbeat(NodeId id, std::optional<wire::LogReport> report) {
@@ -113,6 +115,11 @@ void ExploredController::heartbeat(NodeId id, std::optional<wire::LogReport> rep
 
 void ExploredController::fence(NodeId id) {
   commit(controller::fence_gone_broker(context(), heartbeats_, id, broker(id).epoch));
+}
+
+void ExploredController::end_sessions(const std::vector<NodeId>& ids) {
+  for (const NodeId id : ids) heartbeats_.expire_session(id, broker(id).epoch, {});
+  while (auto result = controller::fence_one_stale_broker(context(), heartbeats_)) commit(std::move(*result));
 }
 
 void ExploredController::assign(NodeId id, DirectoryId directory) {

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // The active controller of an explored world, with one topic of one partition. It runs the server's handlers, and
-// commits their records at once. Its clock stands still, so a session ends only by `fence`.
+// commits their records at once. Its clock stands still, so a session ends only by `fence` or `end_sessions`.
 //
 // A value: a copy is an independent controller. One thread.
 
@@ -22,13 +22,17 @@ class ExploredController {
 
   const image::Partition& partition() const;
   const image::BrokerRegistration& broker(NodeId id) const { return *image_.cluster.broker(id); }
+  controller::Heartbeats::Presence presence(NodeId id) const { return heartbeats_.presence(broker(id)); }
   Offset last_offset() const { return image_.last_offset; }
 
   // Brokers 1, 2 and 3 are the replicas.
   void create_topic(const std::vector<DirectoryId>& directories);
-  void register_broker(NodeId id, DirectoryId directory, bool is_clean);
+  // Returns false if the registration must wait for a silent broker.
+  bool register_broker(NodeId id, DirectoryId directory, bool is_clean);
   void heartbeat(NodeId id, std::optional<wire::LogReport> report);
   void fence(NodeId id);
+  // The sessions of these brokers expire at the same moment.
+  void end_sessions(const std::vector<NodeId>& ids);
   void assign(NodeId id, DirectoryId directory);
   ErrorCode alter_partition(NodeId leader, const partition::AlterPartition& change);
   // Nothing cancels the reassignment.

@@ -6,6 +6,8 @@
 #include <deque>
 #include <unordered_map>
 
+#include "sim/leadership/recovery_search.h"
+
 namespace castellan::leadership {
 
 namespace {
@@ -30,8 +32,9 @@ class VisitedStates {
   std::unordered_map<std::string, std::vector<Budget>> budgets_;
 };
 
-std::string trace_of_last(const Bounds& bounds, const std::vector<Arrival>& arrivals) {
-  std::deque<Event> events;
+std::string trace_of_last(const Bounds& bounds, const std::vector<Arrival>& arrivals,
+                          const std::vector<Event>& recovery = {}) {
+  std::deque<Event> events(recovery.begin(), recovery.end());
   for (size_t state = arrivals.size() - 1; state != 0; state = arrivals[state].from)
     events.push_front(arrivals[state].event);
   std::string trace;
@@ -48,6 +51,7 @@ Exploration explore(const Bounds& bounds) {
   std::deque<World> queue{World(bounds)};
   VisitedStates visited;
   visited.add(queue.front());
+  RecoverySearch recovery;
   std::vector<Arrival> arrivals(1);
   for (size_t state = 0; !queue.empty(); ++state, queue.pop_front()) {
     for (const Event& event : queue.front().possible_events()) {
@@ -56,6 +60,8 @@ Exploration explore(const Bounds& bounds) {
       if (violation.empty() && !visited.add(next)) continue;
       arrivals.push_back({state, event});
       if (!violation.empty()) return {arrivals.size(), std::move(violation), trace_of_last(bounds, arrivals)};
+      if (auto stuck = bounds.checks_recovery ? recovery.check(next) : std::nullopt)
+        return {arrivals.size(), std::move(stuck->violation), trace_of_last(bounds, arrivals, stuck->events)};
       queue.push_back(std::move(next));
     }
   }

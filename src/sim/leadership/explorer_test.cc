@@ -22,12 +22,17 @@ const Bounds stale_replica{
     .budget = {.records = 1, .lost_disks = 1}, .has_clean_stops = false, .keeps_high_watermarks = false};
 const Bounds histories{
     .budget = {.records = 3}, .starts_with_record = false, .has_clean_stops = false, .keeps_high_watermarks = false};
+const Bounds outage{{.lost_records = 1, .outages = 1}};
+const Bounds folders{.budget = {.lost_disks = 3}, .has_clean_stops = false, .loses_only_folders = true};
 
 const Search short_searches[] = {
     {"disks", disks},
     {"disks_without_elr", {.budget = disks.budget, .has_elr = false}},
     {"power", {{.lost_records = 2, .unnoticed_crashes = 1}}},
     {"failover", {{.lost_disks = 1, .failovers = 1}}},
+    {"outage", outage},
+    {"outage_without_elr", {.budget = outage.budget, .has_elr = false}},
+    {"folders", folders},
     {"reassignment", {{.reassignments = 1}}},
     {"growth", {.budget = {.records = 1}, .starts_with_record = false, .starts_growing = true}},
 };
@@ -38,6 +43,8 @@ const Search long_searches[] = {
     {"histories_and_disks", {.budget = {.records = 2, .lost_disks = 1}, .starts_with_record = false}},
     {"histories_and_power", {.budget = {.records = 2, .lost_records = 1}, .starts_with_record = false}},
     {"power_and_disks", {{.lost_records = 1, .lost_disks = 2, .unnoticed_crashes = 1}}},
+    {"outage_and_disks", {{.records = 1, .lost_disks = 1, .outages = 1}}},
+    {"folders_without_elr", {.budget = folders.budget, .has_elr = false, .loses_only_folders = true}},
     {"reassignment_and_disks", {{.lost_disks = 1, .reassignments = 1}}},
     {"reassignment_without_elr", {.budget = {.lost_disks = 1, .reassignments = 1}, .has_elr = false}},
     // A cancellation leaves one replica, and no promise covers the loss of its disk.
@@ -68,7 +75,8 @@ TEST_P(Leadership, keeps_its_promises_in_every_state) {
 INSTANTIATE_TEST_SUITE_P(Explorer, Leadership, testing::ValuesIn(searches()),
                          [](const auto& info) { return info.param.name; });
 
-void expect_found(Fault planted_fault, const Bounds& bounds, std::string_view promise) {
+void expect_found(Fault planted_fault, Bounds bounds, std::string_view promise) {
+  bounds.checks_recovery = promise.contains("does not serve again");
   const ScopedFault fault(planted_fault);
   const Exploration result = explore(bounds);
   fmt::print("{} after {} states:\n{}", result.violation, result.states, result.trace);
@@ -85,6 +93,14 @@ TEST(LeadershipExplorer, finds_a_comparison_that_sees_only_the_last_epoch) {
 
 TEST(LeadershipExplorer, finds_a_timeout_without_the_last_leaders_log) {
   expect_found(Fault::timeout_without_last_leader, stale_replica, "the comparison elects");
+}
+
+TEST(LeadershipExplorer, finds_a_partition_that_is_left_to_a_broker_that_never_returns) {
+  expect_found(Fault::silent_broker_elected, outage, "does not serve again without broker");
+}
+
+TEST(LeadershipExplorer, finds_an_elected_replica_that_gets_no_folder) {
+  expect_found(Fault::elected_folder_not_created, folders, "does not serve again with all brokers");
 }
 
 }  // namespace explorer_test

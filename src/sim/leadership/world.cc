@@ -17,7 +17,7 @@ constexpr int32_t spare_broker = replication_factor + 1;
 bool Budget::includes(const Budget& other) const {
   return records >= other.records && lost_records >= other.lost_records && lost_disks >= other.lost_disks &&
          full_disks >= other.full_disks && reassignments >= other.reassignments && failovers >= other.failovers &&
-         unnoticed_crashes >= other.unnoticed_crashes;
+         unnoticed_crashes >= other.unnoticed_crashes && outages >= other.outages;
 }
 
 World::World(const Bounds& bounds) : bounds_(bounds), controller_(bounds.has_elr) {
@@ -46,9 +46,11 @@ std::vector<Event> World::possible_events() const {
   std::vector<Event> events;
   for (const ExploredBroker& each : brokers_) add_events_of(each, events);
   if (bounds_.has_cancellations && controller_.partition().is_reassigning()) events.push_back({cancel_reassignment});
+  if (bounds_.budget.outages > 0) events.push_back({crash_all});
+  if (bounds_.budget.outages > 0 && bounds_.has_clean_stops) events.push_back({stop_all});
   if (controller_.partition().leader() != no_node) return events;
   events.push_back({timeout});
-  // The controller keeps nothing in memory about a partition with a leader.
+  // A failover with a leader matters only if the brokers stop, which the outages cover.
   if (bounds_.budget.failovers > 0) events.push_back({fail_over});
   return events;
 }
@@ -68,7 +70,8 @@ void World::add_events_of(const ExploredBroker& each, std::vector<Event>& events
     add_if(!controller_.broker(each.id).fenced, fence);
     add_if(budget.lost_records > 0 && !each.disk.is_clean && !each.disk.records.empty(), lose_record);
     for (const auto kind : {replace_disk, remove_disk, delete_folder})
-      add_if(budget.lost_disks > 0 && each.disk.has_folder, kind);
+      add_if(budget.lost_disks > 0 && each.disk.has_folder && (kind == delete_folder || !bounds_.loses_only_folders),
+             kind);
     return;
   }
   add_if(bounds_.has_clean_stops, stop);
@@ -108,15 +111,25 @@ void World::apply(const Event& event) {
       }
       return controller_.reassign(replicas);
     }
-    case fail_over:
-      --bounds_.budget.failovers;
-      for (ExploredBroker& each : brokers_) {
-        each.sends_heartbeats = false;
-        each.last_report.reset();
+    case fail_over: --bounds_.budget.failovers; return fail_over_controller();
+    case crash_all:
+    case stop_all:
+      --bounds_.budget.outages;
+      for (const NodeId id : controller_.partition().replicas()) {
+        if (broker(id).is_running) broker(id).stop(event.kind == stop_all, bounds_.keeps_high_watermarks);
       }
-      return controller_.fail_over();
+      return fail_over_controller();
+    case end_sessions: return controller_.end_sessions(stopped_replicas());
     default: return apply_to(broker(event.broker), event.kind);
   }
+}
+
+void World::fail_over_controller() {
+  for (ExploredBroker& each : brokers_) {
+    each.sends_heartbeats = each.has_contacted_controller = false;
+    each.last_report.reset();
+  }
+  controller_.fail_over();
 }
 
 void World::apply_to(ExploredBroker& victim, Event::Kind kind) {

@@ -21,6 +21,7 @@ struct Budget {
   int reassignments = 0;
   int failovers = 0;
   int unnoticed_crashes = 0;  // The controller fences the broker in a later step, and may elect it until then.
+  int outages = 0;            // All brokers crash or stop together with the controller.
 
   // It allows each sequence of events that `other` allows.
   bool includes(const Budget& other) const;
@@ -34,6 +35,8 @@ struct Bounds {
   bool keeps_high_watermarks = true;  // Otherwise each start finds a checkpoint of 0.
   bool starts_growing = false;        // Broker 1 has the only replica, and a reassignment adds 2 and 3.
   bool has_cancellations = true;
+  bool checks_recovery = true;      // It triples the time of a search.
+  bool loses_only_folders = false;  // No disk is replaced or removed.
 };
 
 struct Event {
@@ -58,12 +61,23 @@ struct Event {
     fail_over,
     find_controller,
     timeout,
+    crash_all,
+    stop_all,
+    end_sessions,  // of all stopped brokers at once, so that the controller chooses the order; only in a recovery
   };
 
   Kind kind = Kind::timeout;
   NodeId broker = no_node;
 
   std::string text() const;
+};
+
+// The state that lasts once the faults have ended.
+enum class Outcome : uint8_t {
+  serves,                      // The partition has a leader, and each running replica is in the ISR.
+  waits_for_complete_replica,  // The broker that is gone is in the ISR or the ELR, or is the last leader.
+  waits_for_records,           // Each election may give up committed records that a disk has.
+  stuck,
 };
 
 class World {
@@ -79,18 +93,33 @@ class World {
   std::string key() const;
   std::string text() const;
 
+  // --- world_recovery.cc. `gone` is a stopped broker that never returns, or no_node.
+  std::vector<NodeId> stopped_replicas() const;
+  // Returns the events that are no faults, in the order in which a recovery tries them.
+  std::vector<Event> recovery_events(NodeId gone) const;
+  // Requires that none of those events changes this state.
+  Outcome outcome(NodeId gone) const;
+  // Returns true if the metadata of this state permits a later wait for `gone`.
+  bool depends_on(NodeId gone) const;
+
  private:
   ExploredBroker& broker(NodeId id) { return brokers_[id.value - 1]; }
   const ExploredBroker& broker(NodeId id) const { return brokers_[id.value - 1]; }
   void add_events_of(const ExploredBroker& each, std::vector<Event>& events) const;
   void apply(const Event& event);
   void apply_to(ExploredBroker& victim, Event::Kind kind);
+  void fail_over_controller();
   void settle();
+
+  // --- world_recovery.cc
+  NodeId recorded_last_leader() const;
+  bool has_reported_more(const ExploredBroker& gone) const;
 
   // --- world_checks.cc
   size_t committed_in(const ExploredBroker& each) const;
   bool has_copy_of_given_up() const;
   bool logs_contradict() const;
+  bool has_unsettled_contradiction() const;
   void observe_leader();
   void check_recovery(const ExploredBroker& winner);
   void check_candidates();

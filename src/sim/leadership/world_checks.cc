@@ -79,16 +79,20 @@ void World::check_candidates() {
   }
 }
 
-// With all brokers back, only a contradiction that the last leader cannot settle needs an operator. A replica
-// that came late cannot know that its committed record was given up, so the last leader cannot settle that either.
+// The last leader cannot settle a contradiction if it has lost records. Nor can it if a replica that came late does not
+// know that its committed record was given up.
+bool World::has_unsettled_contradiction() const {
+  const ExploredBroker& last = broker(last_leader_);
+  const bool has_lost_records = !last.disk.has_folder || committed_in(last) < committed_.size();
+  return logs_contradict() && (has_lost_records || has_copy_of_given_up());
+}
+
+// With all brokers back, the election needs neither a timeout nor free space.
 void World::check_availability() {
   const image::Partition& partition = controller_.partition();
   const auto is_back = [this](NodeId id) { return broker(id).sends_heartbeats; };
   if (partition.leader() != no_node || !std::ranges::all_of(partition.replicas(), is_back)) return;
-  const ExploredBroker& last = broker(last_leader_);
-  const bool has_lost_records = !last.disk.has_folder || committed_in(last) < committed_.size();
-  if (logs_contradict() && (has_lost_records || has_copy_of_given_up())) return;
-  violation_ = "all brokers run, and the partition has no leader";
+  if (!has_unsettled_contradiction()) violation_ = "all brokers run, and the partition has no leader";
 }
 
 }  // namespace castellan::leadership

@@ -79,7 +79,10 @@ std::string World::key() const {
     const bool is_listed = image::contains(partition.isr(), each.id) || image::contains(partition.elr(), each.id);
     key.add(each.is_running, each.sends_heartbeats, controller_.broker(each.id).fenced, has_report, disk.high_watermark,
             disk.has_folder, disk.remembers_folder, disk.is_clean && (is_listed || budget.lost_records > 0),
-            assigned == disk.directory, assigned == directory_lost);
+            assigned == disk.directory, assigned == directory_lost, assigned == directory_unassigned);
+    // The controller asks only of a member of the ISR whether it is silent.
+    if (image::contains(partition.isr(), each.id))
+      key.add(controller_.presence(each.id), each.has_contacted_controller);
     key.add_records(disk.records);
     if (has_report) key.add_report(*each.last_report);
     if (each.hosted) key.add_replica(*each.hosted, partition);
@@ -120,7 +123,10 @@ std::string Event::text() const {
                              "cancel reassignment",
                              "fail over",
                              "find controller",
-                             "timeout"};
+                             "timeout",
+                             "crash all",
+                             "stop all",
+                             "end sessions"};
   const char* name = names.at(static_cast<size_t>(kind));
   return broker == no_node ? name : fmt::format("{} {}", name, broker);
 }
