@@ -12,13 +12,17 @@ namespace castellan::sim::cluster {
 namespace {
 
 constexpr std::array<std::string_view, static_cast<size_t>(Feature::count_)> feature_names{
-    "acknowledged-records",   "consumed-records",    "committed-transactions",  "pipelined-requests",
-    "interleaved-steps",      "preempted-reactors",  "deferred-writes",         "grouped-writes",
-    "segments-created",       "segments-deleted",    "segments-compacted",      "moves-finished",
-    "records-deleted",        "topics-deleted",      "reassignments",           "classic-generations",
-    "static-member-restarts", "consumer-heartbeats", "share-heartbeats",        "streams-heartbeats",
-    "share-acknowledgements", "offset-commits",      "leader-epochs",           "quorum-epochs",
-    "failed-starts",          "segments-uploaded",   "remote-segments-deleted", "downloads"};
+    "acknowledged-records", "consumed-records",        "committed-transactions",
+    "pipelined-requests",   "interleaved-steps",       "preempted-reactors",
+    "deferred-writes",      "grouped-writes",          "segments-created",
+    "segments-deleted",     "segments-compacted",      "moves-finished",
+    "records-deleted",      "topics-deleted",          "reassignments",
+    "classic-generations",  "static-member-restarts",  "consumer-heartbeats",
+    "share-heartbeats",     "streams-heartbeats",      "share-acknowledgements",
+    "offset-commits",       "leader-epochs",           "quorum-epochs",
+    "failed-starts",        "missing-nodes",           "restored-snapshots",
+    "restored-copies",      "reordered-directories",   "removed-folders",
+    "segments-uploaded",    "remote-segments-deleted", "downloads"};
 constexpr std::array<std::string_view, static_cast<size_t>(FileOperation::count_)> operation_names{
     "open", "read", "write", "truncate", "sync", "list", "mkdir", "remove", "rename"};
 constexpr std::array<std::string_view, static_cast<size_t>(FileKind::count_)> kind_names{".log",

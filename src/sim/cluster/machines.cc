@@ -108,6 +108,16 @@ void BrokerMachine::remove_directory(const std::string& directory) {
   config_ = broker_config(environment_.plan, id(), remaining);
 }
 
+void BrokerMachine::reverse_directories() {
+  config_ = broker_config(environment_.plan, id(), {directories().rbegin(), directories().rend()});
+}
+
+void BrokerMachine::restore_directories(const io::FileSystem& copy) {
+  for (const std::string& directory : directories())
+    CHECK(disk_.memory().remove_all(directory) && copy_directory(copy, disk_.memory(), directory));
+  ++disk_replacements;
+}
+
 void BrokerMachine::start() {
   if (running()) return;
   if (while_down) std::exchange(while_down, nullptr)();

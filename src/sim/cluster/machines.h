@@ -51,6 +51,10 @@ class BrokerMachine final : public Machine {
   void replace_directory(const std::string& directory, std::optional<Uuid> id);
   // The broker is down. It starts without that log directory from now on.
   void remove_directory(const std::string& directory);
+  // Reverses the order of log.dirs. The broker is down.
+  void reverse_directories();
+  // Replaces all log directories with those in `copy`. The broker is down.
+  void restore_directories(const io::FileSystem& copy);
   const std::vector<std::string>& directories() const { return config_->log_dirs; }
   // SIGTERM. `ended` is called at the top level when the process has ended by it.
   void stop(std::function<void()> ended);

@@ -5,6 +5,7 @@
 
 #include "replica/manager/topic_names.h"
 #include "sim/cluster/durability.h"
+#include "sim/cluster/operator_tasks.h"
 #include "sim/cluster/replica_files.h"
 #include "sim/tiered/first_claim.h"
 
@@ -44,6 +45,8 @@ class Recovery {
     }
     if (environment_.report.clean()) restart_brokers();
     await_files("cleanup", [&] { return pending_cleanup(); });
+    if (environment_.report.clean() && run_operator_task(environment_, cluster_, Prng(environment_.random.uuid().low)))
+      compare_replicas();
   }
 
  private:

@@ -89,9 +89,7 @@ bool Storm::restore_old_copy(BrokerMachine& victim) {
   if (!risk_whole_disk(victim)) return false;
   stop_and_wait(victim);
   if (environment_.trace) environment_.trace("storm: broker {} gets an old copy of its disks", victim.id());
-  for (const std::string& directory : victim.directories())
-    CHECK(files.remove_all(directory) && copy_directory(copy, files, directory));
-  ++victim.disk_replacements;
+  victim.restore_directories(copy);
   later(up_to(3000), [&victim] { victim.start(); });
   return true;
 }
