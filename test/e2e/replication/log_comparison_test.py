@@ -139,6 +139,18 @@ class LogComparison(unittest.TestCase):
         self.wait_for_line(node, "t-0 is lost. Restart this broker")
         self.assert_the_others_bring_all_back()
 
+    def test_a_restart_ends_the_wait_for_the_only_eligible_replica_after_it_has_lost_records(self):
+        self.begin()
+        node, obstacle = self.start_eligible_replica_that_cannot_be_opened()
+        (obstacle.parent / f"{0:020}.log").unlink()
+        obstacle.rmdir()
+        (self.brokers[0].data / ".kafka_cleanshutdown").unlink()  # It leaves the ELR.
+        self.start(self.brokers[0], self.brokers[2])
+        self.wait_for_line(node, "restart this broker, so that the controller compares the logs")
+        node.restart()
+        self.cluster.wait_all_in_sync()
+        self.wait_for_values(b"first", b"second")
+
     def test_an_old_copy_of_a_resigned_replica_on_the_remaining_disk_is_not_elected(self):
         self.begin(has_second_disk=True)
         node = self.brokers[1]
