@@ -87,7 +87,7 @@ add_custom_target(castellan_commit BYPRODUCTS ${GENERATED}/build_commit.cc COMME
 target_sources(castellan_node PRIVATE ${GENERATED}/build_commit.cc)
 if(BUILD_TESTING OR CASTELLAN_PLANTED_FAULTS)
   castellan_library(leadership)
-  castellan_library(sim EXCLUDE main.cc command_line.cc
+  castellan_library(sim EXCLUDE main.cc command_line.cc planted_server.cc
     APART cluster workloads tiered)
 endif()
 set(EXAMPLES ${CMAKE_SOURCE_DIR}/config)
@@ -103,6 +103,10 @@ if(CASTELLAN_PLANTED_FAULTS)
   add_executable(castellan-sim sim/main.cc sim/command_line.cc)
   target_precompile_headers(castellan-sim REUSE_FROM castellan_base)
   target_link_libraries(castellan-sim PRIVATE castellan_sim CLI11::CLI11)
+  # The server with a planted fault. Only test/interop/linearizability needs it, so scripts/test builds it on demand.
+  add_executable(castellan-planted EXCLUDE_FROM_ALL main.cc sim/planted_server.cc)
+  target_precompile_headers(castellan-planted REUSE_FROM castellan_base)
+  target_link_libraries(castellan-planted PRIVATE castellan_cli)
 endif()
 
 # At -O2, gcc reports unreachable paths of std::vector's resize and assign, in wire::Writer::extend and report_log.

@@ -88,10 +88,15 @@ def _go():
     return conda.environment("go", ["go-nocgo=1.26"]) / "bin/go"
 
 
+def go_program(source):
+    """Returns the path of the program that is built from the Go module in that folder."""
+    go = _go()
+    return _once(source.name, _hash(*sorted(source.glob("*.go")), source / "go.mod"), lambda folder: _run_or_skip(
+        "Go modules", ["env", "CGO_ENABLED=0", go, "build", "-o", folder / source.name, "."], cwd=source)) / source.name
+
+
 def _franz():
-    go, source = _go(), SOURCES / "franz"
-    return [_once("franz", _hash(source / "main.go", source / "go.mod"), lambda folder: _run_or_skip(
-        "Go modules", ["env", "CGO_ENABLED=0", go, "build", "-o", folder / "client", "."], cwd=source)) / "client"]
+    return [go_program(SOURCES / "franz")]
 
 
 def _kafkajs():

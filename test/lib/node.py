@@ -203,6 +203,10 @@ class Node:
         self.process.send_signal(signal.SIGSTOP)
         os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
+    def resume(self):
+        if self.running():
+            self.process.send_signal(signal.SIGCONT)
+
     def restart(self, kind=None, properties=None):
         if self.running():
             self.stop()

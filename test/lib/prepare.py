@@ -8,7 +8,7 @@ import os
 import subprocess
 import unittest
 
-from lib import clients, fixture_examples, kubernetes, maven, object_stores
+from lib import clients, fixture_examples, kubernetes, maven, object_stores, porcupine
 
 
 def prepare():
@@ -17,6 +17,7 @@ def prepare():
         *((maven.libraries, release) for release in (maven.VERSION, *older, maven.OLDEST_VERSION)),
         (maven.libraries, maven.VERSION, "applications"),
         *((clients.client, name) for name in clients.NAMES),
+        (porcupine.program,),
         (fixture_examples.pytest_folder,),
         (fixture_examples.junit_jar,),
         (kubernetes.programs,),

@@ -37,6 +37,11 @@ class Privilege(enum.Enum):
         "use IPv6 in a network namespace",
         "unshare --net sh -c 'ip link set lo up && grep -q lo /proc/net/if_inet6'",
     )
+    ROUTER = (
+        "route between network namespaces",
+        "unshare --net sh -c 'ip link add one type veth peer name other && ip rule add to 192.0.2.1 blackhole"
+        " && echo 1 > /proc/sys/net/ipv4/ip_forward'",
+    )
     CONTAINERS = (
         "make containers with a bridge between them",
         "unshare -nupf --mount-proc sh -c 'ip link add hub type bridge && ip link add one type veth peer name other"

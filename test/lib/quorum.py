@@ -17,12 +17,21 @@ import subprocess
 import threading
 import time
 
-from lib import kafka_tools, wire
+from lib import kafka_tools, messages, wire
 from lib.node import CLUSTER_ID, Node, pause_after, wait_until
 from lib.paths import castellan_binary, system_under_test
 
 NOT_CONTROLLER = 41
 NO_BROKER_YET = 38  # INVALID_REPLICATION_FACTOR
+
+
+def leader_epoch(connection):
+    """Returns the epoch in which that controller claims to lead."""
+    asked = [{"TopicName": "__cluster_metadata", "Partitions": [{"PartitionIndex": 0}]}]
+    response = messages.ask(connection, "DescribeQuorum", 2, Topics=asked)
+    if response["ErrorCode"] or (partition := response["Topics"][0]["Partitions"][0])["ErrorCode"]:
+        return None
+    return partition["LeaderEpoch"]
 
 
 class Controller(Node):
@@ -48,6 +57,14 @@ class Controller(Node):
 
     def connect_controller(self, timeout=10):
         return wire.Connection(self.controller_port, timeout=timeout)
+
+    def claimed_epoch(self):
+        """Returns the epoch in which it claims to lead, or 0."""
+        try:
+            with self.connect_controller(timeout=1) as connection:
+                return leader_epoch(connection) or 0
+        except OSError:
+            return 0
 
     @property
     def metadata_log(self):

@@ -4,10 +4,8 @@
 variables, and with the instance metadata source disabled. So no node can reach a real service."""
 
 import contextlib
-import ctypes
 import os
 import shutil
-import subprocess
 import tempfile
 import unittest
 from collections.abc import Iterator
@@ -16,10 +14,8 @@ from unittest import mock
 
 from lib import wire
 from lib.node import Node, wait_until
-from lib.paths import need_program
-from lib.privileges import Privilege, need
+from lib.routed_network import own_network
 
-CLONE_NEWNET = 0x40000000
 STORAGE = "rsm.config.storage."
 BACK_ENDS = "io.aiven.kafka.tieredstorage.storage."
 BUCKET, REGION, KEY_ID, SECRET = "segments", "test-region-1", "test-key-id", "test-secret-not-real"
@@ -33,21 +29,12 @@ Records = list[tuple[int, bytes | None, bytes]]
 @contextlib.contextmanager
 def only_loopback() -> Iterator[None]:
     """It applies to this thread, and to the threads and processes that it starts."""
-    need(Privilege.NETWORK_NAMESPACE)
-    ip = need_program("ip")
-    libc = ctypes.CDLL(None)
     kept = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
     kept = {name: value for name, value in kept.items() if not name.lower().endswith("_proxy")}
     own = {"AWS_EC2_METADATA_DISABLED": "true", "AWS_CONFIG_FILE": os.devnull + "-absent", "KAFKA_OPTS": ""}
     own["AWS_SHARED_CREDENTIALS_FILE"] = own["AWS_CONFIG_FILE"]
-    with open("/proc/thread-self/ns/net") as outside, mock.patch.dict(os.environ, kept | own, clear=True):
-        if libc.unshare(CLONE_NEWNET) != 0:
-            raise OSError("cannot make a network namespace")
-        try:
-            subprocess.run([ip, "link", "set", "lo", "up"], check=True)
-            yield
-        finally:
-            libc.setns(outside.fileno(), CLONE_NEWNET)
+    with own_network(), mock.patch.dict(os.environ, kept | own, clear=True):
+        yield
 
 
 def broker_settings(replicas: int = 1) -> dict[str, object]:
