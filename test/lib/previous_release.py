@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""The program of the commit that upgrades are tested from.
+"""The programs of the commits that upgrades are tested from.
 
-PREVIOUS_CASTELLAN_BIN names it. With BUILD_PREVIOUS=1 it is built from this repository's history instead, once.
+PREVIOUS_CASTELLAN_BIN names that of the previous release. With BUILD_PREVIOUS=1 any other one is built from this
+repository's history, once.
 """
 
 import os
@@ -11,7 +12,8 @@ from pathlib import Path
 
 from lib.paths import INTEROP, ROOT, skip
 
-COMMIT = "0aa70c6f"
+COMMIT = "06663959"  # release 1.1.0
+RELEASE_1_0_0 = "0aa70c6f"
 
 
 def previous_binary(commit: str = COMMIT) -> Path:

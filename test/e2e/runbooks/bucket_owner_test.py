@@ -12,7 +12,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from lib import tiered, wire
 from lib.node import Node, wait_until
 from lib.paths import castellan_binary
-from lib.previous_release import previous_binary
+from lib.previous_release import RELEASE_1_0_0, previous_binary
 from lib.tiered import TieredCase, folder_settings, local_segments, s3_settings
 from lib.watching import metrics, watched
 
@@ -305,8 +305,14 @@ class BucketOwner(TieredCase):
         wait_until(lambda: "t-1 continues without a search" in node.log_text(), 30, node.log_tail)
 
     def test_a_way_back_and_forth_between_releases_stops_nothing(self):
+        self.go_back_and_forth(previous_binary())
+
+    def test_a_way_back_and_forth_to_a_release_without_owner_objects_stops_nothing(self):
+        self.go_back_and_forth(previous_binary(RELEASE_1_0_0))
+
+    def go_back_and_forth(self, previous):
         node = self.new_node()
-        current, previous = node.server_command(), previous_binary()
+        current = node.server_command()
         node.server_command = lambda: [previous, *current[1:]]
         self.production(node)
         for program in (current[0], previous, current[0]):

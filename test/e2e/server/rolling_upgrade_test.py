@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""Three nodes are upgraded from the previous release one at a time, and rolled back, under load.
+"""Three nodes are upgraded from an earlier release one at a time, and rolled back, under load.
 
 Transactions, an idempotent producer and consumer, share and streams groups lose nothing. `scripts/proof upgrade` runs
 it; lib/previous_release.py says where the earlier program comes from.
@@ -15,7 +15,7 @@ from lib.cluster import Cluster, Writer  # noqa: E402
 from lib.live_groups import LONG_SESSIONS, LiveGroups  # noqa: E402
 from lib.messages import ask  # noqa: E402
 from lib.paths import castellan_binary  # noqa: E402
-from lib.previous_release import previous_binary  # noqa: E402
+from lib.previous_release import RELEASE_1_0_0, previous_binary  # noqa: E402
 from lib.transaction_checks import Traffic, open_transactions  # noqa: E402
 
 PARTITIONS = 6
@@ -31,8 +31,13 @@ def preferred_replicas_lead(connection):
 
 
 class RollingUpgrade(unittest.TestCase):
-    def test_an_upgrade_and_its_rollback_lose_nothing(self):
-        previous = previous_binary()
+    def test_an_upgrade_from_the_previous_release_and_its_rollback_lose_nothing(self):
+        self.upgrade_and_roll_back(previous_binary())
+
+    def test_an_upgrade_from_1_0_0_and_its_rollback_lose_nothing(self):
+        self.upgrade_and_roll_back(previous_binary(RELEASE_1_0_0))
+
+    def upgrade_and_roll_back(self, previous):
         cluster = self.enterContext(Cluster(["castellan"] * 3, {**LONG_SESSIONS, **BUSY_FILES}, start=False))
         for node in cluster.nodes:
             node.program = previous

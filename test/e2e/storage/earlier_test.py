@@ -11,7 +11,7 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-from lib import wire  # noqa: E402
+from lib import tiered, wire  # noqa: E402
 from lib.cluster import Cluster  # noqa: E402
 from lib.contents import contents  # noqa: E402
 from lib.group_members import COORDINATOR_ERRORS, call  # noqa: E402
@@ -22,7 +22,7 @@ from lib.sealed_segments import alarms, append, stored_keys  # noqa: E402
 from lib.static_quorum import static_quorum  # noqa: E402
 
 EARLIER = ROOT / "test" / "golden" / "earlier"
-RELEASES = (".", "1.0.0")  # their folders
+RELEASES = (".", "1.0.0", "1.1.0")  # their folders
 
 
 def setUpModule():
@@ -89,6 +89,24 @@ class Directories(unittest.TestCase):
             with self.subTest(name), static_quorum(prepare=prepare) as quorum:
                 quorum.wait_for_topics(expected(name)["topics"])
                 quorum.create("one-more")
+
+
+class Bucket(tiered.TieredCase):
+    def test_its_records_are_served_and_its_cluster_stays_the_owner(self):
+        node = self.enterContext(Node(start=False))
+        unpack("1.1.0/tiered", node)
+        self.root = node.folder / "bucket"
+        node.properties |= tiered.folder_settings(self.root)
+        (owner,) = self.root.glob("**/owners/*")
+        before = expected("1.1.0/tiered")
+        self.written = [(offset, None, bytes.fromhex(value)) for offset, value in enumerate(before["values"])]
+        self.timestamp = before["last_timestamp"]
+        self.assertEqual(len(tiered.local_segments(node, "tiered")), 1)
+        self.assert_serves(node.start(), "tiered")
+        self.write_segments(node, "tiered", 2)
+        self.wait_offloaded(node, "tiered")  # Only an owner uploads.
+        self.assert_serves(node, "tiered")
+        self.assertEqual(list(self.root.glob("**/owners/*")), [owner])
 
 
 class GroupsInTheirFormerPartition(unittest.TestCase):

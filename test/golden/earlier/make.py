@@ -11,7 +11,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1]))
-from lib import wire  # noqa: E402
+from lib import tiered, wire  # noqa: E402
 from lib.contents import contents  # noqa: E402
 from lib.node import Node, wait_until  # noqa: E402
 from lib.offers import apis_and_metrics, flags, keys  # noqa: E402
@@ -64,13 +64,30 @@ def fill(node):
     return producer
 
 
-def pack(name, nodes, seen):
+def pack(name, nodes, seen, bucket=None):
     (OUTPUT / f"{name}.json").write_text(json.dumps(seen, sort_keys=True) + "\n")
     with tarfile.open(OUTPUT / f"{name}.tar.xz", "w:xz") as archive:
         for node in nodes:
-            # The reserve is a mebibyte of random bytes.
-            keep = lambda entry: None if entry.name.endswith(("/.lock", "/castellan.reserve")) else entry  # noqa: E731
+            # The reserves are mebibytes of random bytes.
+            keep = lambda entry: None if entry.name.endswith(("/.lock", ".reserve")) else entry  # noqa: E731
             archive.add(node.data, f"node-{node.properties['node.id']}", filter=keep)
+        if bucket:
+            archive.add(bucket, "bucket")
+
+
+def pack_tiered_node():
+    case = tiered.TieredCase()
+    case.setUp()
+    try:
+        with Node(properties=tiered.folder_settings(case.root)) as node:
+            node.create_topic("tiered", **tiered.TOPIC)
+            case.write_segments(node, "tiered", count=4, size=20)
+            case.wait_offloaded(node, "tiered")
+            node.stop()
+            seen = {"values": [value.hex() for _, _, value in case.written], "last_timestamp": case.timestamp}
+            pack("tiered", [node], seen, case.root)
+    finally:
+        case.doCleanups()
 
 
 def main():
@@ -95,6 +112,7 @@ def main():
         for number, controller in enumerate(quorum.controllers):
             controller.stop() if number else controller.kill()
         pack("quorum", quorum.controllers, {"topics": sorted(f"topic-{number}" for number in range(60))})
+    pack_tiered_node()
 
 
 if __name__ == "__main__":
