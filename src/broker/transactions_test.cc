@@ -168,6 +168,17 @@ TEST(Transactions, OneEndsThoughItsTopicIsDeleted) {
   EXPECT_EQ(node.described().transaction_state, "CompleteCommit");
 }
 
+TEST(Transactions, OneEndsThoughAPartitionHasALaterEpochOfItsProducer) {
+  Transacting node;
+  ASSERT_EQ(node.add({0, 1}), NONE);
+  ASSERT_EQ(node.write(node.records(0), 11), NONE);
+  ASSERT_EQ(node.abort(5, 0, 0, 1), NONE);
+  EXPECT_EQ(node.end(4), NONE);
+  EXPECT_EQ(node.described().transaction_state, "CompleteCommit");
+  EXPECT_EQ(node.stable_offset(), 2);
+  EXPECT_EQ(node.broker->partitions().find("t", 1).partition->log()->log_end_offset(), 1);
+}
+
 TEST(Transactions, AShardThatIsLoadedAgainInItsEpochWritesEachMarkerOnce) {
   Transacting node;
   const auto lead = [&](int32_t leader) {

@@ -74,7 +74,17 @@ void MarkerSender::on_response(Delivery delivery, const Errors& errors) {
     const auto found = errors.find(partition);
     const ErrorCode error = found == errors.end() ? ErrorCode::LEADER_NOT_AVAILABLE : found->second;
     const auto* metadata = context_.image().topics.partition(partition.topic, partition.index);
-    if (error == ErrorCode::NONE || !metadata || (planted(Fault::marker_refusal_ignored) && found != errors.end()) ||
+    // The partition has a later transaction of this producer, so no retry can succeed. A replaced coordinator cannot
+    // commit the completion. The current one gets here only if it was restored from an older copy than the partition.
+    const bool is_superseded = error == ErrorCode::INVALID_PRODUCER_EPOCH;
+    if (is_superseded) {
+      context_.lines.warn(
+          fmt::format("the transaction of {} ends without a marker in {}-{}, which has a later epoch of its producer. "
+                      "If the cluster was restored from snapshots, run kafka-transactions.sh find-hanging",
+                      delivery.id, partition.topic, partition.index));
+    }
+    if (error == ErrorCode::NONE || is_superseded || !metadata ||
+        (planted(Fault::marker_refusal_ignored) && found != errors.end()) ||
         (planted(Fault::leaderless_taken_for_deleted) && metadata->leader() == no_node)) {
       written.partitions.insert(partition);
       continue;
