@@ -25,6 +25,12 @@ class History:
     losses: list[tuple[float, float]] = field(default_factory=list)
     has_holes: bool = False  # such a record may also be missing from some replicas only
 
+    # (from, until): from the first snapshot of a backup to its restore. A restore can lack any record of that time.
+    restores: list[tuple[float, float]] = field(default_factory=list)
+
+    def is_after_backup(self, time):
+        return any(since <= time <= until for since, until in self.restores)
+
     def may_have_lost(self, begun, ended):
         return any(begun <= until and ended >= since for since, until in self.losses)
 
@@ -42,6 +48,16 @@ class Promises:
         self.reports = {(entry["producer"], entry["number"]): entry for entry in journal.failed + journal.delivered}
         self.committing = {(entry["producer"], entry["transaction"]) for entry in journal.committing}
         self.committed = {(entry["producer"], entry["transaction"]) for entry in journal.committed}
+        # A transaction has ended in all partitions once its producer delivers a record of a later one.
+        self.open_in_backup = set()
+        for since, until in history.restores:
+            ended = {e["producer"]: e["transaction"] for e in journal.delivered if e["time"] < since}
+            self.open_in_backup |= {
+                (e["producer"], e["transaction"])
+                for e in self.reports.values()
+                if e["time"] <= until and e["transaction"] >= ended.get(e["producer"], 0)
+            }
+        self.may_be_visible = self.committing | self.open_in_backup
         self.checked = 0  # how often a promised record was looked for
 
     def _is_exposed(self, entry):
@@ -53,6 +69,8 @@ class Promises:
         mode = self.producers[entry["producer"]].mode
         if mode == "transactional":
             return (entry["producer"], entry["transaction"]) in committed
+        if self.history.is_after_backup(entry["time"]):
+            return False
         if mode == "acks1" and not self.history.had_one_leader(entry["partition"], entry["sent"], entry["time"]):
             return False
         return not self._is_exposed(entry)
@@ -67,7 +85,7 @@ class Promises:
                 yield f"an idempotent producer without a timeout has failed: {entry}"
         # A commit without a response counts everywhere once it shows anywhere.
         visible = {self._transaction_of(r) for views in copies.values() for copy in views for r in copy.records}
-        committed = self.committed | (self.committing & visible)
+        committed = (self.committed | (self.committing & visible)) - self.open_in_backup
         for topic in topics:
             for partition in topic.partitions:
                 delivered = [entry for entry in self.journal.delivered if entry["partition"] == partition]
@@ -102,7 +120,7 @@ class Promises:
         last = {}
         for record in copy.records:
             mode = self.producers[record.producer].mode
-            if mode == "transactional" and self._transaction_of(record) not in self.committing:
+            if mode == "transactional" and self._transaction_of(record) not in self.may_be_visible:
                 yield f"{record} is visible, and its transaction was never committed"
             # A producer that has had a fatal error reports nothing more.
             report = self.reports.get((record.producer, record.number))

@@ -2,6 +2,7 @@
 # Castellan authors
 """The topics, the producers that write to them, and the journal of what the producers have reported."""
 
+import itertools
 import json
 import subprocess
 from dataclasses import dataclass, field
@@ -12,6 +13,7 @@ from lib import clients
 SOURCES = Path(__file__).parent / "clients"
 RETENTION_BYTES = 200_000
 LOCAL_RETENTION_BYTES = 50_000
+NUMBERS_PER_START = 10**7  # of one producer's records, and of its transactions
 
 
 @dataclass(frozen=True)
@@ -104,19 +106,34 @@ class Workload:
         self._followed = [p for topic in self.topics if topic.synced and not topic.expires for p in topic.partitions]
         self._follows = follows
         self._processes, self._consumers = {}, {}
+        self._first_numbers = itertools.count(0, NUMBERS_PER_START)
         self._read_bytes = dict.fromkeys(self._commands, 0)
         self._last_sent = {}  # (producer, partition): when its newest delivered record was sent
 
     def start(self, bootstrap, seed, in_flight):
+        self._settings = bootstrap, seed, in_flight
+        self.resume()
+
+    def followed_so_far(self):
+        """Returns the lines that the running consumer has printed."""
+        path = self.folder / "follow.json"
+        return path.read_text().split("\n")[:-1] if path.exists() else []
+
+    def resume(self, followed=()):
+        """Starts all clients. The running consumer continues behind those lines of followed_so_far()."""
+        bootstrap, seed, in_flight = self._settings
+        first_number = next(self._first_numbers)
         if self._follows:
-            self._start_consumer("follow", bootstrap, self._followed)
+            (self.folder / "follow.json").write_text("".join(f"{line}\n" for line in followed))
+            last = dict.fromkeys(self._followed, -1) | dict(json.loads(line)[:2] for line in followed)
+            self._start_consumer("follow", bootstrap, [f"{name}:{offset}" for name, offset in last.items()])
         for client, command in self._commands.items():
             journal = self.folder / f"{client}.journal"
             journal.touch()
             own = [f"{p.name}:{p.mode}:{','.join(p.partitions)}" for p in self.producers if p.client == client]
-            with open(self.folder / f"{client}.log", "wb") as log:
+            with open(self.folder / f"{client}.log", "ab") as log:
                 arguments = [*command, "produce", bootstrap, journal, str(seed)]
-                arguments += [f"{description}:{in_flight}" for description in own]
+                arguments += [f"{description}:{in_flight}:{first_number}" for description in own]
                 self._processes[client] = subprocess.Popen(arguments, stdin=subprocess.PIPE, stdout=log, stderr=log)
 
     def _read_journals(self):
@@ -155,8 +172,15 @@ class Workload:
             process.wait(120)
         self._read_journals()
 
+    def kill(self):
+        """Ends all clients at once, which leaves their transactions open."""
+        self._read_journals()
+        self.close()
+        self._processes.clear()
+        self._consumers.clear()
+
     def _start_consumer(self, verb, bootstrap, partitions):
-        with open(self.folder / f"{verb}.json", "wb") as records, open(self.folder / f"{verb}.log", "wb") as log:
+        with open(self.folder / f"{verb}.json", "ab") as records, open(self.folder / f"{verb}.log", "ab") as log:
             command = librdkafka_command(verb, bootstrap, *partitions)
             self._consumers[verb] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=records, stderr=log)
 

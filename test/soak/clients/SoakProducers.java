@@ -36,6 +36,7 @@ public class SoakProducers extends Thread {
         name = words[0];
         mode = words[1];
         partitions = words[2].split(",");
+        numbers = transactions = Long.parseLong(words[4]);
         random = new Random((seed + name).hashCode());
         config.putAll(Map.of("bootstrap.servers", bootstrap, "client.id", name, "linger.ms", 0, "batch.size", 400,
             "request.timeout.ms", 5000, "metadata.max.age.ms", 2000, "enable.metrics.push", false));

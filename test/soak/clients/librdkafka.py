@@ -19,11 +19,11 @@ stopping = threading.Event()
 
 class Writer:
     def __init__(self, bootstrap, journal, seed, description):
-        self.name, self.mode, partitions, in_flight = description.split(":")
+        self.name, self.mode, partitions, in_flight, first = description.split(":")
         self.partitions = partitions.split(",")
         self.journal = journal
         self.random = random.Random(f"{seed}:{self.name}")
-        self.numbers, self.transactions = itertools.count(), itertools.count()
+        self.numbers, self.transactions = itertools.count(int(first)), itertools.count(int(first))
         self.config = {**COMMON, "bootstrap.servers": bootstrap, "client.id": self.name, "linger.ms": 0}
         self.config |= {"batch.num.messages": 3, "socket.timeout.ms": 6000, "request.timeout.ms": 4000}
         self.config["max.in.flight.requests.per.connection"] = in_flight
@@ -105,16 +105,16 @@ def produce(bootstrap, journal_path, seed, *descriptions):
     stopping.set()
 
 
-def read(bootstrap, partitions):
-    """Prints [partition, offset, key, value] for all that a read_committed consumer gets.
+def read(bootstrap, starts):
+    """Prints [partition, offset, key, value] for all that a read_committed consumer gets from {partition: offset} on.
 
     Yields (partition, offset) after each record, (partition, None) at a partition's end, and None while idle."""
     config = {"group.id": "soak", "enable.auto.commit": False, "enable.partition.eof": True, "check.crcs": True}
     config |= {"auto.offset.reset": "earliest", "socket.timeout.ms": 6000, "fetch.min.bytes": 20_000}
     config["metadata.recovery.strategy"] = "none"  # no address changes, so it need not bootstrap again
     consumer = Consumer({**COMMON, **config, "bootstrap.servers": bootstrap})
-    names = (partition.rsplit("-", 1) for partition in partitions)
-    consumer.assign([TopicPartition(topic, int(index), OFFSET_BEGINNING) for topic, index in names])
+    names = ((*partition.rsplit("-", 1), offset) for partition, offset in starts.items())
+    consumer.assign([TopicPartition(topic, int(index), offset) for topic, index, offset in names])
     while True:
         if (message := consumer.poll(0.5)) is None:
             yield None
@@ -135,20 +135,23 @@ def read(bootstrap, partitions):
 def consume(bootstrap, *partitions):
     """Reads each partition to its end."""
     unfinished = set(partitions)
-    for event in read(bootstrap, partitions):
+    for event in read(bootstrap, dict.fromkeys(partitions, OFFSET_BEGINNING)):
         unfinished -= {event[0]} if event and event[1] is None else set()
         if not unfinished:
             return
 
 
 def follow(bootstrap, *partitions):
-    """Reads until it has the last offsets, which arrive on its standard input as {partition: offset}."""
-    reached, wanted = {}, []
+    """Reads until it has the last offsets, which arrive on its standard input as {partition: offset}.
+
+    Each argument is PARTITION:OFFSET, with the last offset that is already read, or -1."""
+    reached, wanted = {name: int(offset) for name, offset in (each.split(":") for each in partitions)}, []
+    starts = {name: offset + 1 if offset >= 0 else OFFSET_BEGINNING for name, offset in reached.items()}
     threading.Thread(target=lambda: wanted.append(json.loads(sys.stdin.read() or "{}")), daemon=True).start()
-    for event in read(bootstrap, partitions):
+    for event in read(bootstrap, starts):
         if event and event[1] is not None:
             reached[event[0]] = event[1]
-        if wanted and all(reached.get(partition, -1) >= offset for partition, offset in wanted[0].items()):
+        if wanted and all(reached[partition] >= offset for partition, offset in wanted[0].items()):
             return
 
 
