@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""A real file system on a loop device, which can lose power, fill up and be replaced. It needs root.
+"""A real file system on a loop device, which can lose power, fill up, be replaced or restored. It needs root.
 
     node = Node(start=False)
     disk = LoopDisk.under(node)      # the node's log directory is now on it
@@ -27,6 +27,7 @@ from lib.privileges import Privilege, need
 
 SHUTDOWN_IOCTL = 0x8004587D  # EXT4_IOC_SHUTDOWN, which is also XFS_IOC_GOINGDOWN
 NO_LOG_FLUSH = 2
+FREEZE_IOCTL, THAW_IOCTL = 0xC0045877, 0xC0045878  # FIFREEZE, FITHAW
 MKFS_OPTIONS = {"ext4": ["-q", "-m", "0", "-b", "4096", "-i", "8192"], "xfs": ["-q"]}  # XFS needs 300 MB
 BLOCK = 4096
 
@@ -100,6 +101,23 @@ class LoopDisk:
             image.truncate(self.megabytes << 20)
         _run(self._mkfs, *MKFS_OPTIONS[self.file_system], self._image)
         self._mount()
+
+    def take_snapshot(self):
+        """Copies the device while writes to the file system wait, as LVM does."""
+        descriptor = os.open(self.path, os.O_RDONLY)
+        try:
+            fcntl.ioctl(descriptor, FREEZE_IOCTL, 0)
+            try:
+                _run("cp", self._image, self._image.with_name("snapshot"))
+            finally:
+                fcntl.ioctl(descriptor, THAW_IOCTL, 0)
+        finally:
+            os.close(descriptor)
+
+    def restore_snapshot(self):
+        """No process may have a file open."""
+        self._image.with_name("snapshot").rename(self._image)
+        self.remount()
 
     def sync(self):
         _run("sync", "--file-system", self.path)

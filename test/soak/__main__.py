@@ -28,6 +28,8 @@ def arguments():
         parser.error("--tiered needs --kafka 0, because Apache Kafka has no back end without a plug-in")
     if options.faults == ["outage"] and not options.tiered:
         parser.error("the fault outage needs --tiered")
+    if options.faults == ["restore"] and options.tiered:
+        parser.error("the fault restore does not run with --tiered")
     return options
 
 
@@ -40,7 +42,7 @@ def main():
         seed, started = options.seed + clusters, time.monotonic()
         kafka_nodes = int(seed % 4 == 0 and not options.tiered) if options.kafka is None else options.kafka
         kinds = random.Random(seed).sample(["kafka"] * kafka_nodes + ["castellan"] * (4 - kafka_nodes), 4)
-        is_tiered = options.tiered or (seed % 4 == 2 and not kafka_nodes)
+        is_tiered = options.tiered or (seed % 4 == 2 and not kafka_nodes and options.faults != ["restore"])
         run = Run(seed, kinds, file_system=options.file_system, verbose=True, is_tiered=is_tiered)
         try:
             with run:

@@ -4,7 +4,6 @@
 
 import base64
 import shutil
-import signal
 import subprocess
 from collections import Counter
 
@@ -12,11 +11,14 @@ from lib import messages, watching
 from lib.cluster import Cluster, Member
 from lib.loop_disk import LoopDisk, cut_power
 from lib.node import Node
+from lib.ports import free_ports
 from soak.bucket import Bucket
 
 VOTERS = 3
 DISK_MEGABYTES = 320
 PROPERTIES = {
+    "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT",
+    "inter.broker.listener.name": "INTERNAL",
     "broker.heartbeat.interval.ms": "500",
     "broker.session.timeout.ms": "4000",
     "replica.lag.time.max.ms": "4000",
@@ -55,11 +57,11 @@ class Machine(Member):
         super().__init__(kind, node_id, folder)
         self.disk = LoopDisk.under(self, megabytes=DISK_MEGABYTES, file_system=file_system)
         self.properties.update(PROPERTIES)
+        self.take_new_addresses()
         if node_id <= VOTERS:
             self.properties["controller.quorum.auto.join.enable"] = "true"
         else:
-            listener = f"PLAINTEXT://{self.bootstrap}"
-            self.properties.update({"process.roles": "broker", "listeners": listener, "advertised.listeners": listener})
+            self.properties["process.roles"] = "broker"
         if kind == "castellan":
             self.properties.update({"castellan.reactors": "4", "castellan.reactors.random.moves": "true"})
             watching.watched(self)
@@ -67,13 +69,17 @@ class Machine(Member):
         self.alarms = Counter()  # not yet judged
         self._counted = Counter()  # of the running process
 
+    def take_new_addresses(self):
+        """Changes the ports at which the other nodes reach it. That of the clients stays, as a DNS name would."""
+        internal_port, self.controller_port = free_ports(2)
+        listeners = f"PLAINTEXT://{self.bootstrap},INTERNAL://127.0.0.1:{internal_port}"
+        if self.node_id <= VOTERS:
+            listeners += f",CONTROLLER://127.0.0.1:{self.controller_port}"
+        self.properties.update({"listeners": listeners, "advertised.listeners": listeners})
+
     def check_alive(self):
         ended = not self.holds and not self.running()
         assert not ended, f"node {self.node_id} has ended with {self.process.returncode}:\n{self.log_tail(5)}"
-
-    def resume(self):
-        if self.running():
-            self.process.send_signal(signal.SIGCONT)
 
     def collect_alarms(self):
         if self.kind != "castellan" or not self.running():
@@ -108,6 +114,9 @@ class Machine(Member):
     def replace_disk(self):
         """As doc/operations/runbooks/failed-disk.md says."""
         self.disk.replace()
+        self.format_again()
+
+    def format_again(self):
         self.initial = ["--no-initial-controllers"] if self.node_id <= VOTERS else []
         self.format()
 
@@ -124,9 +133,8 @@ class SoakCluster(Cluster):
     def start(self):
         voters = self.nodes[:VOTERS]
         initial = ",".join(f"{n.node_id}@127.0.0.1:{n.controller_port}:{n.directory_id}" for n in voters)
-        servers = ",".join(f"127.0.0.1:{n.controller_port}" for n in voters)
+        self.set_bootstrap_servers()
         for node in self.nodes:
-            node.properties["controller.quorum.bootstrap.servers"] = servers
             node.properties.update(self.bucket.properties() if self.bucket else {})
             node.initial = ["--initial-controllers", initial] if node in voters else []
             node.format()
@@ -134,6 +142,12 @@ class SoakCluster(Cluster):
             node.start(wait=False)
         for node in self.nodes:
             node.wait_ready(120)
+
+    def set_bootstrap_servers(self):
+        """Each node reads them at its next start."""
+        servers = ",".join(f"127.0.0.1:{node.controller_port}" for node in self.nodes[:VOTERS])
+        for node in self.nodes:
+            node.properties["controller.quorum.bootstrap.servers"] = servers
 
     def create_topic(self, topic, random):
         ids = [node.node_id for node in self.nodes]

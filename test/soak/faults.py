@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from lib.node import Node
-from soak import scenarios
+from soak import operator_actions, scenarios
 from soak.cluster import VOTERS
 
 RESERVED_SHARE = 0.08
@@ -90,7 +90,7 @@ class Kind:
     crashes: bool = False
     loses_unsynced: bool = False
     copies_replicas: bool = False  # the new copies are not synced
-    is_scenario: bool = False  # of scenarios.py
+    is_scenario: bool = False  # of scenarios.py or operator_actions.py
 
 
 KINDS = {
@@ -112,6 +112,18 @@ KINDS = {
     "old-copy": Kind(scenarios.restore_old_copy, 2, loses_unsynced=True, copies_replicas=True, is_scenario=True),
     "torn-write": Kind(scenarios.tear_writes, 2, "all", crashes=True, loses_unsynced=True, is_scenario=True),
     "lost-response": Kind(scenarios.kill_before_response, 2, crashes=True, is_scenario=True),
+    "never-returns": Kind(
+        operator_actions.lose_node, 2, crashes=True, loses_unsynced=True, copies_replicas=True, is_scenario=True
+    ),
+    "restore": Kind(operator_actions.restore_snapshots, 2, crashes=True, copies_replicas=True, is_scenario=True),
+    "online-copy": Kind(
+        operator_actions.restore_online_copy, 2, loses_unsynced=True, copies_replicas=True, is_scenario=True
+    ),
+    "empty-directory": Kind(
+        operator_actions.empty_directory, 2, loses_unsynced=True, copies_replicas=True, is_scenario=True
+    ),
+    "metadata-directory": Kind(operator_actions.change_metadata_directory, 1, is_scenario=True),
+    "new-addresses": Kind(operator_actions.roll_to_new_addresses, 2, is_scenario=True),
 }
 
 
@@ -159,7 +171,8 @@ def _is_survivable(faults, is_mixed):
 
 def choose(random, cluster, names):
     """One or two faults, in the order in which they begin. Requests to the controller come first."""
-    names = [name for name in names if name != "outage" or cluster.bucket]
+    # A restored cluster would have to take its bucket over.
+    names = [name for name in names if name != ("restore" if cluster.bucket else "outage")]
     assert not cluster.is_mixed or not all(KINDS[name].is_scenario for name in names), (
         f"{names} need Castellan on all nodes"
     )

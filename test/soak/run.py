@@ -95,10 +95,13 @@ class Run:
             node.check_alive()
         return self.workload.without_progress(since)
 
+    def wait_until_healthy(self):
+        self._wait_for(self.cluster.unhealthy)
+
     def recover(self):
-        self._wait_for(self.cluster.unhealthy)
+        self.wait_until_healthy()
         self._barrier()
-        self._wait_for(self.cluster.unhealthy)
+        self.wait_until_healthy()
 
     def _sync(self):
         """The last barrier shows that the whole ISR has each record that was acknowledged before it."""
@@ -141,6 +144,9 @@ class Run:
             node.collect_alarms()
             if any(fault.name in ("fill", "remove-disk") and node in fault.nodes for fault in chosen):
                 del node.alarms["resignation"]
+            # Its copy can lack a segment that rolled or was deleted while the folder was copied.
+            if any(fault.name == "online-copy" and node in fault.nodes for fault in chosen):
+                del node.alarms["damage"], node.alarms["repair"]
             # An election from outside the ISR and the ELR counts as unclean, also one that loses nothing.
             if crashed and (len(crashed) > 1 or len(chosen) > 1 or chosen[0].kind.is_scenario):
                 del node.alarms["unclean election"]

@@ -26,20 +26,20 @@ def _other_voters(run, victim):
     return run.random.sample([node for node in run.cluster.nodes[:VOTERS] if node is not victim], VOTERS - 1)
 
 
-def _stop(*nodes):
+def stop_nodes(*nodes):
     for node in nodes:
         node.hold()
         node.shut_down()
 
 
-def _kill(*nodes):
+def kill_nodes(*nodes):
     for node in nodes:
         node.hold()
     for node in nodes:
         node.kill()
 
 
-def _start(*nodes):
+def start_nodes(*nodes):
     for node in nodes:
         node.release()
     for node in nodes:
@@ -56,14 +56,18 @@ def _remove_partitions(node):
             shutil.rmtree(path) if path.is_dir() else path.unlink()
 
 
-def _move_replicas_to_new_directory(run, node, directory):
-    _stop(node)
+def create_log_directory(node, directory):
     directory.mkdir()
     new_id = "directory.id=" + base64.urlsafe_b64encode(b"a" + os.urandom(15)).decode()[:22]
     identity = (node.data / "meta.properties").read_text()
     (directory / "meta.properties").write_text(re.sub("directory.id=.*", new_id, identity))
+
+
+def _move_replicas_to_new_directory(run, node, directory):
+    stop_nodes(node)
+    create_log_directory(node, directory)
     node.properties["log.dirs"] = f"{node.data},{directory}"
-    _start(node)
+    start_nodes(node)
     run.recover()  # A replica refuses a move while its log is being truncated.
     hosted = [name for name in run.workload.partitions if (node.data / name).exists()]
     topics = [{"Name": topic.name, "Partitions": list(range(topic.count))} for topic in run.workload.topics]
@@ -85,52 +89,52 @@ def remove_full_disk(run, nodes):
     disk = LoopDisk(victim.folder / "second-disk")
     try:
         _move_replicas_to_new_directory(run, victim, disk.path / "data")
-        _stop(stale)
+        stop_nodes(stale)
         disk.fill()
         wait_until(lambda: victim.collect_alarms() or victim.alarms["resignation"], 60, victim.log_tail, interval=0.2)
         yield
-        _stop(victim, leader)
+        stop_nodes(victim, leader)
     finally:
         disk.close()
     victim.properties["log.dirs"] = str(victim.data)
-    _start(victim, stale)
+    start_nodes(victim, stale)
     _wait_until_fenced(run, leader)
-    _start(leader)
+    start_nodes(leader)
 
 
 def start_late(run, nodes):
     """The last leader loses its partitions, and the only complete replica starts after the controller's timeout."""
     (victim,), (stale, complete) = nodes, _other_voters(run, nodes[0])
-    _stop(stale)
+    stop_nodes(stale)
     run.wait_for_progress()
-    _kill(victim, complete)
-    _start(complete, stale)
+    kill_nodes(victim, complete)
+    start_nodes(complete, stale)
     _wait_until_fenced(run, victim)
-    _stop(complete)
+    stop_nodes(complete)
     _remove_partitions(victim)
-    _start(victim)
+    start_nodes(victim)
     _wait_until_fenced(run, complete)
     # The delay is the fault: the complete replica starts after the timeout.
     time.sleep(int(victim.properties.get(RECOVERY_TIMEOUT, 30_000)) / 1000 + 1)
     yield
-    _start(complete)
+    start_nodes(complete)
 
 
 def restore_old_copy(run, nodes):
     """The victim's partitions are replaced by a cold backup."""
     (victim,) = nodes
     backup = victim.folder / "backup"
-    _stop(victim)
+    stop_nodes(victim)
     shutil.copytree(victim.data, backup, ignore=shutil.ignore_patterns(*METADATA_FILES))
-    _start(victim)
+    start_nodes(victim)
     run.recover()
     yield
-    _stop(victim)
+    stop_nodes(victim)
     _remove_partitions(victim)
     shutil.copytree(backup, victim.data, dirs_exist_ok=True)
     shutil.rmtree(backup)
     victim.disk.sync()
-    _start(victim)
+    start_nodes(victim)
 
 
 def _append_batch_behind_hole(segment):
@@ -157,7 +161,7 @@ def tear_writes(run, nodes):
         if segments := sorted((nodes[0].data / name).glob("*.log")):
             _append_batch_behind_hole(segments[-1])
     yield
-    _start(*run.cluster.nodes)
+    start_nodes(*run.cluster.nodes)
 
 
 def kill_before_response(run, nodes):
@@ -170,4 +174,4 @@ def kill_before_response(run, nodes):
     for node in run.cluster.nodes:
         node.kill()
     yield
-    _start(*run.cluster.nodes)
+    start_nodes(*run.cluster.nodes)
