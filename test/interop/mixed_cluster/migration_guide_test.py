@@ -22,22 +22,22 @@ from lib import maven
 from lib.cluster import Cluster, Writer
 from lib.paths import ROOT, castellan_binary
 
-GUIDE = ROOT / "doc/operations/migrate.md"
-
 
 def setUpModule():
     maven.libraries()
 
 
-def blocks_by_heading():
-    sections = (section.split("\n", 1) for section in GUIDE.read_text().split("\n## ")[1:])
+def blocks_by_heading(guide):
+    sections = (section.split("\n", 1) for section in guide.read_text().split("\n## ")[1:])
     blocks = {heading: re.findall(r"(?s)```sh\n(.*?)```", text) for heading, text in sections}
     return {heading: found for heading, found in blocks.items() if found}
 
 
 class GuideCase(unittest.TestCase):
+    GUIDE = ROOT / "doc/operations/migrate.md"
+
     def install(self, cluster):
-        self.blocks, self.used = blocks_by_heading(), set()
+        self.blocks, self.used = blocks_by_heading(self.GUIDE), set()
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         install = [ROOT / "scripts/install-tree", self.folder / "castellan", castellan_binary()]
         subprocess.run(install, check=True, stdout=subprocess.DEVNULL, timeout=300)
@@ -82,19 +82,29 @@ class GuideCase(unittest.TestCase):
             _leader, replicas, isr = connection.replicas(["orders"])["orders"][0]
             return set(replicas) == set(isr)
 
-    def replace(self, node, kind, heading):
+    def restart_with(self, node, kind, stop, start):
         with ThreadPoolExecutor(1) as pool:
             pool.submit(node.process.wait, 300)  # `kill -0` succeeds until the parent has collected the exit code
-            self.shell(self.block("1. Stop the node"), node, PID=str(node.process.pid))
+            self.shell(stop, node, PID=str(node.process.pid))
         node.kind = kind
         variables = [f"{name}={value}" for name, value in self.variables(node).items()]
-        command = ["env", *variables, "bash", "-euc", f"exec {self.block(heading)}"]
+        command = ["env", *variables, "bash", "-euc", f"exec {start}"]
         with mock.patch.object(node, "server_command", return_value=command):
             node.start(wait=False)
+
+    def assert_runs(self, node, kind):
+        self.assertEqual(Path(f"/proc/{node.process.pid}/exe").resolve().name, kind if kind == "castellan" else "java")
+
+    def assert_all_blocks_ran(self):
+        every_block = {(heading, index) for heading, found in self.blocks.items() for index in range(len(found))}
+        self.assertEqual(self.used, every_block, "the guide has commands that this test does not run")
+
+    def replace(self, node, kind, heading):
+        self.restart_with(node, kind, stop=self.block("1. Stop the node"), start=self.block(heading))
         replication = self.shell(self.block("3. Verify"), node)
         self.assertTrue(any(map(self.sees_full_isr, self.cluster.nodes)), "the guide's loop ended too early")
         self.assertRegex(replication, rf"(?m)^{node.node_id}\s.*(Leader|Follower)")
-        self.assertEqual(Path(f"/proc/{node.process.pid}/exe").resolve().name, kind if kind == "castellan" else "java")
+        self.assert_runs(node, kind)
         self.writer.wait_for_next()
 
     def nodes_in_order(self):
@@ -121,8 +131,7 @@ class MigrationGuide(GuideCase):
 
         self.writer.stop()
         self.writer.check()
-        every_block = {(heading, index) for heading, found in self.blocks.items() for index in range(len(found))}
-        self.assertEqual(self.used, every_block, "the guide has commands that this test does not run")
+        self.assert_all_blocks_ran()
 
 
 if __name__ == "__main__":
