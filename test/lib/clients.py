@@ -91,7 +91,7 @@ def _go():
 def go_program(source):
     """Returns the path of the program that is built from the Go module in that folder."""
     go = _go()
-    return _once(source.name, _hash(*sorted(source.glob("*.go")), source / "go.mod"), lambda folder: _run_or_skip(
+    return _once(source.name, _hash(*sorted(source.glob("*.go")), source / "go.mod", source / "go.sum"), lambda folder: _run_or_skip(
         "Go modules", ["env", "CGO_ENABLED=0", go, "build", "-o", folder / source.name, "."], cwd=source)) / source.name
 
 
