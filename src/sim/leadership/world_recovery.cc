@@ -75,8 +75,9 @@ bool World::depends_on(NodeId gone) const {
   };
   const auto is_complete_survivor = [&](NodeId id) {
     const ExploredBroker& each = broker(id);
-    // Without ELR, nothing records that a broker was complete when it left the ISR.
-    const bool stays_complete = each.is_running || (each.disk.is_clean && (bounds_.has_elr || !has_contacted));
+    // A broker may leave the ISR before `gone` does, and nothing need record then that it was complete.
+    const bool is_eligible = image::contains(partition.elr(), id);
+    const bool stays_complete = each.is_running || (each.disk.is_clean && (is_eligible || !has_contacted));
     return id != gone && is_listed(id) && each.disk.has_folder && stays_complete;
   };
   if (recorded_last_leader() == gone) return true;
