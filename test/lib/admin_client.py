@@ -23,10 +23,15 @@ REFUSALS = {
     "delete": 3,  # UNKNOWN_TOPIC_OR_PARTITION
     "add": 126,  # DUPLICATE_VOTER
     "remove": 127,  # VOTER_NOT_FOUND
-    **dict.fromkeys(UPGRADE_TYPES, INVALID_UPDATE_VERSION),
 }
 # After these the change may still be committed: NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT and NOT_CONTROLLER.
 UNKNOWN_OUTCOMES = (6, 7, 41)
+
+
+def _reveals_state(action: str, response: Any) -> bool:
+    if action in UPGRADE_TYPES:  # A voter that has not registered its features yet causes the same error code.
+        return response["ErrorCode"] == INVALID_UPDATE_VERSION and "Can't downgrade" in response["ErrorMessage"]
+    return bool(response["ErrorCode"] == REFUSALS.get(action))
 
 
 def _number_of(topic_id: bytes) -> int:
@@ -100,10 +105,10 @@ class AdminClient(threading.Thread):
         operation.return_ns = time.monotonic_ns()
         if response and not response["ErrorCode"]:
             operation.outcome = "ok"
-        elif response and response["ErrorCode"] == REFUSALS.get(action):
+        elif response and _reveals_state(action, response):
             operation.outcome = "refused"
         elif response:
-            assert response["ErrorCode"] in UNKNOWN_OUTCOMES, f"{action} {name}: {response}"
+            assert response["ErrorCode"] in (*UNKNOWN_OUTCOMES, INVALID_UPDATE_VERSION), f"{action} {name}: {response}"
         if operation.outcome != "refused":
             self.history.append(operation)
         return operation

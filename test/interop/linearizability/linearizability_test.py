@@ -28,6 +28,7 @@ CHANGES_AFTER_A_FAULT = 30
 # A leader resigns after 1.5 s without a majority, so the shortest fault ends before that.
 FAULT_SECONDS = (1.2, 2.5, 4)
 ACTIONS = ("create", "delete", "allocate", "upgrade", "downgrade", "add", "remove")
+REFUSED = ("create", "delete", "upgrade", "downgrade", "add")  # A refused removal is too rare for a short history.
 
 
 class Recording:
@@ -91,9 +92,10 @@ class Linearizability(unittest.TestCase):
         epochs = len(recording.changes_by_epoch())
         # A history that shows little is linearizable too.
         self.assertGreater(outcomes["ok"], 3 * outcomes["unknown"], recording.folder)
-        self.assertGreaterEqual(min(outcomes["unknown"], outcomes["refused"]), 5, recording.folder)
+        self.assertGreaterEqual(outcomes["unknown"], 5, recording.folder)
         self.assertGreaterEqual(epochs, 3, f"too few leaders have committed a change: {recording.folder}")
-        self.assertEqual({each.action for each in recording.history if each.outcome == "ok"}, set(ACTIONS))
+        seen = {(each.action, each.outcome) for each in recording.history}
+        self.assertLessEqual({(action, "ok") for action in ACTIONS} | {(each, "refused") for each in REFUSED}, seen)
         summary = f"{seconds:.0f} s, {len(faults)} faults, {epochs} leader epochs, {dict(outcomes)}"
         print(f"seed {seed} is linearizable: {summary}", file=sys.stderr)
         recording.remove_files()
