@@ -13,32 +13,17 @@ from lib.node import wait_until
 from soak.cluster import VOTERS
 from soak.scenarios import create_log_directory, kill_nodes, start_nodes, stop_nodes
 
-UNCLEAN = 1  # the type of election
-
-
-def _partitions_led_by(run, leader_ids):
-    topics = run.cluster.ask(lambda connection: connection.replicas())
-    return {(topic, i) for topic, states in topics.items() for i, state in states.items() if state[0] in leader_ids}
-
-
-def _force_elections(run, partitions):
-    """Returns whether running nodes lead all these partitions."""
-    leaderless = partitions - _partitions_led_by(run, [node.node_id for node in run.cluster.nodes if node.running()])
-    for topic, index in leaderless:
-        asked = [{"Topic": topic, "Partitions": [index]}]
-        run.cluster.request("ElectLeaders", 2, ElectionType=UNCLEAN, TopicPartitions=asked, TimeoutMs=4000)
-    return not leaderless
-
 
 def lose_node(run, nodes):
-    """All nodes crash, and the victim never returns. Only the partitions that it led get a forced election.
-
-    A new machine takes its id once the cluster serves."""
+    """All nodes crash, and the victim never returns. A new machine takes its id once the others serve."""
     (victim,) = nodes
-    led = _partitions_led_by(run, [victim.node_id])
-    kill_nodes(*run.cluster.nodes)
+    for node in run.cluster.nodes:
+        node.hold()
+    for node in run.cluster.nodes:
+        node.pause()  # No node may notice the end of another one.
+    for node in run.cluster.nodes:
+        node.kill()
     start_nodes(*(node for node in run.cluster.nodes if node is not victim))
-    wait_until(lambda: _force_elections(run, led), 120, f"forced elections give {led} leaders", interval=0.5)
     run.wait_for_progress()
     yield
     victim.replace_disk()

@@ -16,16 +16,12 @@ class Unattended(LoadCase):
     def test_two_nodes_serve_after_a_crash_of_all_three(self):
         cluster = self.enterContext(Cluster())
         self.start_load(cluster, IDEMPOTENT_PRODUCERS + TRANSACTIONAL_PRODUCERS, ASSIGNMENTS)
-        *survivors, lost = cluster.nodes
-        # After a restart it leads no partition. One that it led would wait for its log.
-        lost.restart()
         cluster.wait_all_in_sync()
-        self.wait_for_progress()
         for node in cluster.nodes:
-            node.pause()
+            node.pause()  # No node may notice the end of another one.
         for node in cluster.nodes:
             node.kill()
-        for node in survivors:
+        for node in cluster.nodes[:2]:
             node.start(wait=False)
         self.wait_for_progress()
         self.assert_promised_records_are_read_once()
