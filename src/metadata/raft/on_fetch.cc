@@ -54,6 +54,10 @@ bool Core::answer_fetch(uint64_t token, const std::string& listener, const Fetch
     reply(token, std::move(response));
     return true;
   }
+  if (arrives && std::get<Leader>(role_).progress.changes_directory(request.replica)) {
+    warn(fmt::format("voter {} fetches with another directory id than before, and its progress starts again. If its disk was not replaced, two "
+                     "nodes have that node.id", request.replica.id));
+  }
   auto verdict = log_.judge(request.at);
   const bool diverges = std::holds_alternative<LogSummary::Diverging>(verdict);
   if (planted(Fault::divergence_not_checked) && diverges && request.at.offset <= log_.end) verdict = LogSummary::Valid{};

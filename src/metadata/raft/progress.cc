@@ -43,13 +43,25 @@ void Progress::set_voters(const VoterSet& voters, Now now) {
 
 void Progress::set_own_end(Offset end) { own_end_ = end; }
 
+ReplicaProgress* Progress::find_voter(ReplicaKey replica) {
+  const auto found = voters_.find(replica.id);
+  if (found == voters_.end()) return nullptr;
+  ReplicaProgress& voter = found->second;
+  if (voter.key == replica) return &voter;
+  if (directories_known_ || voter.key == self_) return nullptr;
+  // A static voter matches by its node id. The progress of its former directory says nothing about this one.
+  if (replica.has_directory()) voter = ReplicaProgress{.key = replica};
+  return &voter;
+}
+
+bool Progress::changes_directory(ReplicaKey replica) const {
+  const auto found = voters_.find(replica.id);
+  if (directories_known_ || found == voters_.end() || replica.id == self_.id) return false;
+  return replica.has_directory() && found->second.key.has_directory() && found->second.key != replica;
+}
+
 ReplicaProgress& Progress::find_or_add(ReplicaKey replica) {
-  const auto voter = voters_.find(replica.id);
-  if (voter != voters_.end()) {
-    // A set of kraft.version 0 knows no directories; the first fetch tells.
-    if (!voter->second.key.has_directory() && replica.has_directory()) voter->second.key.directory = replica.directory;
-    if (voter->second.key == replica || !voter->second.key.has_directory()) return voter->second;
-  }
+  if (ReplicaProgress* voter = find_voter(replica)) return *voter;
   return observers_.try_emplace(replica, ReplicaProgress{.key = replica}).first->second;
 }
 
@@ -69,9 +81,7 @@ bool Progress::on_fetch(ReplicaKey replica, Offset at, Offset leader_end, Now no
 }
 
 void Progress::heard_from(ReplicaKey replica, MonotonicTime now) {
-  const auto voter = voters_.find(replica.id);
-  if (voter == voters_.end() || replica.id == self_.id) return;
-  if (voter->second.key.has_directory() && voter->second.key != replica) return;
+  if (replica.id == self_.id || !find_voter(replica)) return;
   heard_from_.insert(replica.id);
   const size_t needed = voters_.size() / 2 + (leader_is_voter() ? 0 : 1);
   if (heard_from_.size() >= needed) {

@@ -41,6 +41,9 @@ class Progress {
   // The replica showed that it follows: counts for check-quorum if it is a voter.
   void heard_from(ReplicaKey replica, MonotonicTime now);
 
+  // Returns whether this is a static voter that was last heard from with another directory id.
+  bool changes_directory(ReplicaKey replica) const;
+
   // The offset below which a majority of the voters has everything; nothing while that is not known.
   std::optional<Offset> majority_end() const;
   // When the leader gives up unless a majority is heard from. Never for the only voter, but for one that removed itself and left one behind.
@@ -62,6 +65,7 @@ class Progress {
 
  private:
   friend class StateAccess;  // of the explorer
+  ReplicaProgress* find_voter(ReplicaKey replica);
   ReplicaProgress& find_or_add(ReplicaKey replica);
   ReplicaDescription describe(const ReplicaProgress& replica, Offset leader_end, Now now) const;
   bool leader_is_voter() const { return voters_.contains(self_.id) && voters_.at(self_.id).key == self_; }

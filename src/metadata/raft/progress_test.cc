@@ -77,6 +77,20 @@ TEST(Progress, check_quorum_wants_a_majority_with_the_leader_or_without_it) {
   EXPECT_EQ(led_by_1(set_of({1}), 9).check_quorum_deadline(), MonotonicTime::never());
 }
 
+TEST(Progress, a_static_voter_with_another_directory_counts_and_starts_again) {
+  Progress progress = led_by_1(set_of({1, 2, 3}, false), 9);
+  progress.on_fetch(key(2), Offset{9}, Offset{9}, at(1));
+  const ReplicaKey replaced{NodeId{2}, key(9).directory};
+  EXPECT_TRUE(progress.changes_directory(replaced));
+  progress.heard_from(replaced, at(2000).monotonic);  // it downloads a snapshot
+  EXPECT_EQ(progress.check_quorum_deadline(), at(5000).monotonic);
+  EXPECT_EQ(progress.majority_end(), std::nullopt);
+  EXPECT_TRUE(progress.on_fetch(replaced, Offset{4}, Offset{9}, at(2001)));
+  EXPECT_EQ(progress.majority_end(), Offset{4});
+  EXPECT_EQ(progress.observer_count(), 0u);
+  EXPECT_FALSE(progress.on_fetch({NodeId{1}, key(9).directory}, Offset{9}, Offset{9}, at(2002))) << "the leader's own id";
+}
+
 TEST(Progress, the_longest_log_should_lead_next) {
   Progress progress = led_by_1(set_of({1, 2, 3, 4}), 9);
   progress.on_fetch(key(3), Offset{5}, Offset{9}, at(1));
