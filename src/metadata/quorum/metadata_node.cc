@@ -173,7 +173,12 @@ void MetadataNode::add_reader(ImageReader* reader) { metadata_->publisher().add(
 void MetadataNode::remove_reader(ImageReader* reader) { metadata_->publisher().remove(reader); }
 ImagePtr MetadataNode::image() const { return metadata_->publisher().latest(); }
 security::AuthorizerPtr MetadataNode::authorizer() const { return metadata_->authorizer(); }
-QuorumView MetadataNode::view() const { return metadata_->view(); }
+
+QuorumView MetadataNode::view() const {
+  QuorumView view = metadata_->view();
+  view.has_outdated_address = raft_->has_outdated_address();
+  return view;
+}
 
 MonotonicTime MetadataNode::current_as_of(Offset image_offset) const {
   // The latest image also stands for the control records after it. The view is read first, so it is not newer than the image.

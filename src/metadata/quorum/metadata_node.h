@@ -108,6 +108,7 @@ struct QuorumView {
   std::optional<raft::Endpoint> leader_endpoint;  // on the default controller listener
   bool is_leader = false;
   bool active = false;                            // leads, and the controller takes requests
+  bool has_outdated_address = false;              // the voter set has another address for this voter
   int16_t kraft_version = 0;                      // of this replica's log
   Offset high_watermark{-1};
   Offset applied{-1};                             // last offset of the published image

@@ -159,6 +159,7 @@ void RaftLoop::step(raft::Input input) {
 
 void RaftLoop::perform_actions() {
   record_acknowledged();
+  has_outdated_address_ = core_->has_outdated_address();
   // Performing an action may step the core again (an answer that comes at once), so lists are taken until there is none.
   for (auto actions = core_->take_actions(); !actions.empty(); actions = core_->take_actions()) {
     for (raft::Action& action : actions) {

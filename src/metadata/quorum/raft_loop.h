@@ -8,6 +8,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <map>
 #include <memory>
@@ -100,6 +101,8 @@ class RaftLoop final : public Loop {
 
   const std::string& folder() const { return folder_; }
   const CommitTimes& commit_times() const { return commit_times_; }
+  // Any thread. It is set before the high watermark is announced.
+  bool has_outdated_address() const { return has_outdated_address_; }
   // For tests and the simulator; on the raft executor.
   const raft::Core& core() const { return *core_; }
   // The end of what it has announced as committed; -1 for nothing yet.
@@ -247,6 +250,7 @@ class RaftLoop final : public Loop {
   AcknowledgedFile acknowledged_file_;
   AcknowledgedFile committed_file_;
   std::optional<raft::LogPosition> acknowledged_;
+  std::atomic<bool> has_outdated_address_ = false;
   MonotonicTime same_history_until_{INT64_MIN};  // until then the leader's responses need no comparison
   bool cleaning_ = false;
   struct Scrub {

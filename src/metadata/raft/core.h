@@ -117,6 +117,8 @@ class Core {
   int16_t kraft_version() const;
   // controller.quorum.voters is set and says nothing any more, since the log has voters.
   bool ignores_static_voters() const { return !config_.static_voters.empty() && voters_.last(); }
+  // The latest or the committed voter set has another address for this voter than it advertises.
+  bool has_outdated_address() const;
   // As leader: a voter is being added, removed or updated, or the voters enter the log.
   bool changes_voters() const { return voter_change_.has_value(); }
   ElectionState election_state() const;
@@ -257,6 +259,7 @@ class Core {
 
   // own_voter_entry.cc
   void maybe_change_own_voter_entry();
+  bool must_update_own_entry() const;
   void ask_about_own_entry(RequestBody body);
   void remove_predecessor_if_silent(const DescribeQuorumResponse& response);
 

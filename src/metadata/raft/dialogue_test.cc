@@ -82,6 +82,10 @@ class Dialogue {
     if (command.name == "snapshot-written") return step(SnapshotWritten{command.position("id")});
     if (command.name == "snapshot-stored") return step(SnapshotStored{.id = command.position("id"), .voters = {}, .kraft_version = {}});
     if (command.name == "snapshot-not-stored") return step(SnapshotNotStored{command.position("id")});
+    if (command.name == "address") {
+      output_ += core_->has_outdated_address() ? "outdated\n" : "current\n";
+      return;
+    }
     if (command.name == "cleaned") return step(LogCleaned{Offset{command.number("start", 0)}});
     if (command.name == "may-snapshot") {
       const auto result = core_->may_snapshot(command.position("id"));

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "common/base/address_text.h"
+#include "common/base/backoff.h"
 #include "common/base/planted_fault.h"
 #include "metadata/raft/core.h"
 
@@ -18,18 +20,49 @@ void Core::ask_about_own_entry(RequestBody body) {
   own_change_->request_id = send_beside(leader, *address, std::move(body));
 }
 
-// A follower tells the leader of its own listeners when the voter set has others.
+bool Core::has_outdated_address() const {
+  const auto own = config_.listeners.find(config_.default_listener);
+  if (own == config_.listeners.end() || kraft_version() < 1 || planted(Fault::own_address_told_late)) return false;
+  const auto differs = [&](const VoterSet& set) {
+    return set.contains(self()) && set.endpoint(config_.id, config_.default_listener) != own->second;
+  };
+  const auto committed = voters_.at(published_ - 1);
+  return is_voter() && (differs(voters()) || (committed && differs(committed->value)));
+}
+
+// A static voter always does: the leader needs its directory id and listeners for the upgrade of kraft.version.
+bool Core::must_update_own_entry() const {
+  if (!is_voter() || !config_.can_become_voter || planted(Fault::own_address_not_told)) return false;
+  if (kraft_version() < 1) return !std::get<Follower>(role_).update_voter_done;
+  const Voter& entry = *voters().find(config_.id);
+  return entry.endpoints != config_.listeners || entry.kraft_version != kraft_versions;
+}
+
+// A voter sends new listeners at once: until the voter set has them, no candidate can ask it for a vote.
 void Core::maybe_change_own_voter_entry() {
   auto& role = std::get<Follower>(role_);
   if (own_change_ && now_.monotonic >= own_change_->deadline) own_change_.reset();
-  if (own_change_ || now_.monotonic < role.update_voter_deadline) return;
-  role.update_voter_deadline = now_.monotonic + 2 * config_.fetch_timeout;
+  if (own_change_) return;
+  const Duration period = 2 * config_.fetch_timeout;
+  const bool is_urgent = role.has_fetched && !role.update_voter_done && now_.monotonic >= role.next_voter_update &&
+                         !planted(Fault::own_address_told_late) && must_update_own_entry();
+  if (!is_urgent && now_.monotonic < role.update_voter_deadline) return;
+  role.update_voter_deadline = now_.monotonic + period;
   const Voter own{self(), config_.listeners, kraft_versions};
   if (is_voter()) {
-    const bool differs = kraft_version() >= 1 ? *voters().find(config_.id) != own : !role.update_voter_done;
-    if (differs && !planted(Fault::own_address_not_told))
-      ask_about_own_entry(UpdateVoterRequest{own_head(), epoch_, own});
-    return;
+    if (!must_update_own_entry()) return;
+    if (role.has_fetched && role.voter_update_backoff == period && has_outdated_address()) {
+      const Endpoint& address = config_.listeners.at(config_.default_listener);
+      warn(
+          fmt::format("leader {} has not put this node's address {} into the voter set, so this node is not ready. The "
+                      "leader must be able to "
+                      "connect to that address. Check the {} address in advertised.listeners",
+                      role.leader.id, address_text(address.host, address.port), config_.default_listener));
+    }
+    role.voter_update_backoff = next_backoff(
+        role.voter_update_backoff, std::max<Duration>(config_.retry_backoff, std::chrono::milliseconds(1)), period);
+    role.next_voter_update = now_.monotonic + role.voter_update_backoff;
+    return ask_about_own_entry(UpdateVoterRequest{own_head(), epoch_, own});
   }
   if (!config_.can_become_voter || !config_.auto_join || kraft_version() < 1) return;
   if (voters().find(config_.id)) ask_about_own_entry(DescribeQuorumRequest{});

@@ -173,6 +173,7 @@ MonotonicTime Core::next_deadline() const {
   if (const auto* role = std::get_if<Follower>(&role_)) {
     if (stands && !sync_running_) consider(role->fetch_deadline);
     consider(own_change_ ? own_change_->deadline : role->update_voter_deadline);
+    if (!role->update_voter_done) consider(role->next_voter_update);
     consider(role->rests_until);
   }
   if (const auto* role = std::get_if<Leader>(&role_)) {

@@ -50,7 +50,7 @@ struct Follower {
   MonotonicTime fetch_deadline;
   bool has_fetched = false;
   MonotonicTime update_voter_deadline;
-  bool update_voter_done = false;  // this leader has our entry (kraft.version 0)
+  bool update_voter_done = false;  // this leader has accepted our entry
 
   struct Download {
     SnapshotId id;
@@ -58,6 +58,9 @@ struct Follower {
     bool storing = false;  // the last chunk is with the shell
   };
   std::optional<Download> download;
+  // The first UpdateRaftVoter follows the first fetch, and is retried with a backoff.
+  MonotonicTime next_voter_update = {};
+  Duration voter_update_backoff = {};
   MonotonicTime rests_until = {};  // without room for a snapshot, and unable to go on without it
   bool leader_forgot_epoch = false;  // it has responded in an earlier epoch, so it runs on another volume
   // A static voter has a configured and an advertised address (leader_address.cc).

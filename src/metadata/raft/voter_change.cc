@@ -225,8 +225,7 @@ void Core::on_upgrade_kraft_version(const UpgradeKRaftVersion& upgrade) {
   CHECK(leader->told_voters && leader->told_voters->size() == voters().size(), "a leader with kraft.version 0 does not know its voters");
   for (const auto& [id, voter] : *leader->told_voters) {
     if (!voter.key.has_directory()) {
-      return refuse(fmt::format("Voter {} has not told its directory id and listeners to the leader yet. Is it running? It tells within {} ms. Try again.", id,
-                                3 * config_.fetch_timeout / std::chrono::milliseconds(1)));
+      return refuse(fmt::format("Voter {} has not told its directory id and listeners to the leader yet. Is it running? Try again.", id));
     }
   }
   if (!leader->told_voters->all_support(upgrade.level)) return refuse("Not all voters support it.");

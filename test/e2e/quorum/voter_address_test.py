@@ -10,7 +10,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.node import wait_until  # noqa: E402
 from lib.ports import free_ports  # noqa: E402
 from lib.quorum import Quorum  # noqa: E402
-from lib.watching import answered, watched  # noqa: E402
+from lib.watching import answered, get, watched  # noqa: E402
 
 
 class VoterAddressTest(unittest.TestCase):
@@ -36,6 +36,10 @@ class VoterAddressTest(unittest.TestCase):
             wait_until(lambda: answered(leader, "UpdateRaftVoter") > 0, 30, "the leader has looked for it there")
             quorum.create("after-the-answer")  # and after the record, if there were one
             self.assertEqual(self.endpoints(quorum)[mover.node_id], before)
+            for path in ("/ready", "/in-sync"):
+                status, text = get(mover, path)
+                self.assertEqual(status, 503)
+                self.assertIn("advertised address", text)
 
             mover.kill()
             mover.properties["advertised.listeners"] = f"CONTROLLER://127.0.0.1:{new}"
@@ -46,6 +50,24 @@ class VoterAddressTest(unittest.TestCase):
             other = next(c for c in quorum.controllers if c not in (leader, mover))
             other.kill()
             quorum.create("by-the-leader-and-the-moved-one")
+
+    def test_a_fast_roll_to_new_addresses_keeps_the_quorum(self):
+        with Quorum(start=False) as quorum:
+            for controller in quorum.controllers:
+                watched(controller)
+            quorum.start()
+            leader = quorum.leader()
+            for mover in sorted(quorum.controllers, key=lambda controller: controller is leader):
+                mover.stop()
+                mover.controller_port = free_ports(1)[0]
+                for key in ("listeners", "advertised.listeners"):
+                    mover.properties[key] = f"CONTROLLER://127.0.0.1:{mover.controller_port}"
+                quorum.bootstrap_controllers = ",".join(f"127.0.0.1:{c.controller_port}" for c in quorum.controllers)
+                mover.properties["controller.quorum.bootstrap.servers"] = quorum.bootstrap_controllers
+                mover.start()
+                wait_until(lambda: get(mover, "/ready")[0] == 200, 30, lambda: get(mover, "/ready")[1])
+                self.assertEqual(self.endpoints(quorum)[mover.node_id], [mover.properties["listeners"]])
+            quorum.create("after-the-roll")
 
 
 if __name__ == "__main__":

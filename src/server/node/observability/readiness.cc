@@ -31,6 +31,7 @@ std::vector<std::string> what_is_missing(const ReadinessFacts& facts) {
   } else if (const Duration silent = facts.now.monotonic - view.advanced; facts.silence_allowed > Duration::zero() && silent > facts.silence_allowed) {
     missing.push_back(fmt::format("the metadata has not advanced for {:.1f} s: its committed end is still {}", seconds(silent), view.high_watermark));
   }
+  if (view.has_outdated_address) missing.emplace_back("the voter set does not have this controller's advertised address yet");
   if (!facts.broker_lacks.empty()) missing.push_back(facts.broker_lacks);
   return missing;
 }

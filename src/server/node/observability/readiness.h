@@ -2,7 +2,8 @@
 // Castellan authors
 
 // Whether a node should be given work, and if not, what is missing, in words for the operator. Ready means: part of a quorum
-// that has a leader, the metadata advances, and a broker is registered, caught up and unfenced. Pure.
+// that has a leader, the metadata advances, the voter set has a voter's address, and a broker is registered, caught up and
+// unfenced. Pure.
 
 #pragma once
 

@@ -44,6 +44,12 @@ TEST(Readiness, MetadataThatStandsStillIsNamedWithItsOffset) {
   EXPECT_TRUE(what_is_missing(facts).empty()) << "an idle quorum that writes nothing may be silent";
 }
 
+TEST(Readiness, AVoterIsNotReadyUntilTheVoterSetHasItsAddress) {
+  auto facts = good();
+  facts.view.has_outdated_address = true;
+  expect_only(facts, "advertised address");
+}
+
 TEST(Readiness, ANewNodeWithoutCommittedMetadataIsNotReady) {
   auto facts = good();
   facts.view.high_watermark = Offset{-1};
