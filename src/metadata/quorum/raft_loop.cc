@@ -209,7 +209,8 @@ void RaftLoop::tell_standing() {
   if (standing == standing_) return;
   const VoterStanding before = std::exchange(standing_, standing);
   if (core_config_.can_become_voter) {
-    const std::string text = standing_text(before, standing, core_->voters(), core_->self());
+    const bool follows = std::holds_alternative<raft::Follower>(core_->role());
+    const std::string text = standing_text(before, standing, core_->voters(), core_->self(), follows);
     if (!text.empty()) print(logging::Level::warn, text);
   } else if (standing == VoterStanding::voter) {
     print(logging::Level::warn, fmt::format("node {0} is a voter, but process.roles lacks the controller role, so it takes part in no election. Restore the role, or run "

@@ -11,9 +11,16 @@ VoterStanding standing_in(const raft::VoterSet& voters, raft::ReplicaKey self) {
   return voters.find(self.id) ? VoterStanding::other_directory : VoterStanding::none;
 }
 
-std::string standing_text(VoterStanding before, VoterStanding now, const raft::VoterSet& voters, raft::ReplicaKey self) {
+std::string standing_text(VoterStanding before, VoterStanding now, const raft::VoterSet& voters, raft::ReplicaKey self, bool follows_leader) {
   if (now == VoterStanding::other_directory) {
     const auto listed = voters.find(self.id)->key.directory;
+    if (!follows_leader && voters.size() - 1 < voters.majority()) {
+      return fmt::format(
+          "node {} is no voter with its directory id {}: the voters' entry for it names directory id {}, and no leader can be elected without that entry. The "
+          "directory was formatted again, or the metadata log was moved. Stop the controllers, and run `castellan quorum recover --config FILE --yes` on the one "
+          "with the longest log",
+          self.id, self.directory, listed);
+    }
     return fmt::format(
         "node {} is no voter with its directory id {}: the voters' entry for it names directory id {}, another disk. It follows as an observer, and the entry counts "
         "for nothing. If that disk is gone, remove it with remove-controller --controller-id {} --controller-directory-id {}, and add this one with add-controller",

@@ -22,6 +22,6 @@ enum class VoterStanding : uint8_t {
 VoterStanding standing_in(const raft::VoterSet& voters, raft::ReplicaKey self);
 
 // Empty when there is nothing to say.
-std::string standing_text(VoterStanding before, VoterStanding now, const raft::VoterSet& voters, raft::ReplicaKey self);
+std::string standing_text(VoterStanding before, VoterStanding now, const raft::VoterSet& voters, raft::ReplicaKey self, bool follows_leader);
 
 }  // namespace castellan::quorum

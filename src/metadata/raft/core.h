@@ -195,6 +195,11 @@ class Core {
   void on_earlier_epoch(NodeId from, Epoch epoch);
   void on_second_leader(const ResponseHead& head);
 
+  // withheld_vote.cc
+  void warn_of_withheld_vote(LogPosition candidate);
+  void warn_of_missing_records();
+  void warn_of_other_voter_key(ReplicaKey expected);
+
   // later_epoch.cc
   void on_fetch_ahead(const FetchRequest& request);
   void stand_after(Epoch epoch);

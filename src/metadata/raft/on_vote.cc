@@ -37,6 +37,10 @@ void Core::note_log_end(ReplicaKey replica, LogPosition end) {
 void Core::on_vote(uint64_t token, const std::string& listener, const VoteRequest& request) {
   VoteResponse response;
   if (const ErrorCode error = head_error(request.head); error != ErrorCode::NONE) {
+    if (error == ErrorCode::INCONSISTENT_CLUSTER_ID) {
+      warn(fmt::format("this node does not vote for a candidate with another cluster id than {}. Compare cluster.id in the controllers' meta.properties, "
+                       "and format the wrong one with `kafka-storage.sh format -t CLUSTER_ID -c FILE` on an empty directory", config_.cluster_id));
+    }
     response.head.error_top = error;
     return reply(token, response);
   }
@@ -53,7 +57,11 @@ void Core::on_vote(uint64_t token, const std::string& listener, const VoteReques
   // A vote of a later epoch ends this one, whoever asks. A pre-vote only asks what if, and must not: a node that is cut
   // off asks again and again, and would depose a leader that everybody else follows.
   if (request.epoch > epoch_ && !request.pre_vote) become_unattached_in_higher_epoch(request.epoch);
-  if (!is_own_voter_key(request.voter)) return refuse(ErrorCode::INVALID_VOTER_KEY);
+  if (!is_own_voter_key(request.voter)) {
+    warn_of_other_voter_key(request.voter);
+    return refuse(ErrorCode::INVALID_VOTER_KEY);
+  }
+  if (!may_vote_for(request.last)) warn_of_withheld_vote(request.last);
 
   const auto* follower = std::get_if<Follower>(&role_);
   const bool again = planted(Fault::vote_granted_twice);

@@ -43,6 +43,7 @@ void Core::poll() {
 void Core::poll_unattached() {
   const auto& role = std::get<Unattached>(role_);
   if (stands() && now_.monotonic >= role.election_deadline) return become_prospective();
+  if (now_.monotonic >= role.election_deadline) warn_of_missing_records();
   // Within milliseconds there is an election; a question that is still open then would hold up a vote.
   if (lost_leader_ && stands()) return;
   fetch_from_bootstrap();
@@ -130,6 +131,7 @@ void Core::poll_follower() {
     if (may_replace_leader()) note_lost_leader(role.leader.id);
     return become_prospective();
   }
+  if (now_.monotonic >= role.fetch_deadline) warn_of_missing_records();
   if (log_.synced_end < log_.end && !planted(Fault::fetch_before_sync)) return start_sync();
   // Within milliseconds there is an election; a question that is still open then would hold up a vote.
   if (lost_leader_ && stands()) return;
