@@ -88,6 +88,30 @@ TEST_F(CopyingTest, a_fetch_brings_as_many_whole_batches_as_fit_and_one_at_least
   }
 }
 
+TEST_F(CopyingTest, a_damaged_batch_is_never_sent_and_a_snapshot_takes_its_place) {
+  TestNode many{world, files, {.extra_properties = "metadata.log.max.record.bytes.between.snapshots=1500\nmetadata.max.retention.ms=-1\n"}};
+  live(many, std::chrono::seconds(30));
+  ASSERT_TRUE(many.stop() && many.start() && many.run_until_active());
+  const std::string segment = many.folder + "/00000000000000000000.log";
+  const Bytes bytes = *files.read_file(segment);
+  record::BatchScanner scanner(bytes);
+  std::optional<record::BatchView> batch;
+  for (int i = 0; i < 6; ++i) batch = *scanner.next();
+  ASSERT_TRUE((*files.open(segment, io::OpenMode::read_write))->write_at(scanner.position() - 2, Bytes{0x55}));
+
+  const auto fetch = [&] {
+    const Bytes body = *many.fetch_as_observer(batch->base_offset(), 1, 1 << 20);
+    const auto partition = wire::decode_exactly<wire::FetchResponse>(TestNode::fetch_version, body)->responses.at(0).partitions.at(0);
+    EXPECT_TRUE(partition.records.view.empty());
+    return partition.snapshot_id.end_offset;
+  };
+  fetch();
+  world.run_for(std::chrono::seconds(2));
+  EXPECT_GT(fetch(), batch->base_offset());
+  ASSERT_EQ(many.lines.size(), 1u);
+  EXPECT_TRUE(many.lines[0].contains("has a damaged batch at byte")) << many.lines[0];
+}
+
 TEST_F(CopyingTest, a_snapshot_is_the_same_in_one_piece_and_in_many) {
   TestNode many{world, files, {.extra_properties = "metadata.log.max.record.bytes.between.snapshots=1500\n"}};
   live(many, std::chrono::seconds(30));

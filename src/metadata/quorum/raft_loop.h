@@ -192,6 +192,7 @@ class RaftLoop final : public Loop {
   // --- raft_scrub.cc
   void scrub();
   void scrub_snapshot();
+  void on_unreadable_batch(Offset offset, const Error& error);
   void replace_segment_of(int64_t offset);
   void replace_by_snapshot();
   // --- raft_space.cc

@@ -92,6 +92,17 @@ void RaftLoop::scrub_snapshot() {
   });
 }
 
+// The replica that has asked for the batch retries, and gets the snapshot once that has replaced the segment.
+void RaftLoop::on_unreadable_batch(Offset offset, const Error& error) {
+  const bool is_damage = error.code == ErrorCode::CORRUPT_MESSAGE;
+  if (failed_ || shut_down_ || (is_damage && (damaged_offset_ || replaced_end_ > offset))) return;
+  print(logging::Level::error, fmt::format("{}: cannot read offset {}: {}{}", folder_, offset, error.message,
+                                           is_damage ? ". A new snapshot replaces this segment" : ""));
+  if (!is_damage) return;
+  damaged_offset_ = offset.value;
+  replace_by_snapshot();
+}
+
 // Nothing more is appended to that segment, so that a snapshot can cover all of it.
 void RaftLoop::replace_segment_of(int64_t offset) {
   for (const log::SegmentInfo& segment : log_->segments().list()) {

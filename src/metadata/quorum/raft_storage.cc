@@ -158,13 +158,14 @@ void RaftLoop::reply_with_records(raft::ReplyWithRecords& action) {
   }
   auto data = log_->read(action.start.value, static_cast<uint32_t>(std::min<size_t>(max_bytes, 64 << 20)), core_->log().end.value, true);
   if (!data) {
-    print(logging::Level::error, fmt::format("metadata log: cannot read offset {}: {}", action.start, data.error().message));
+    on_unreadable_batch(action.start, data.error());
     action.response.head.error = ErrorCode::UNKNOWN_SERVER_ERROR;
     return reply(action.token, std::move(action.response));
   }
-  surroundings_.workers.post([this, data = std::move(*data), action = std::move(action)]() mutable {
-    auto bytes = data.load();
-    surroundings_.raft.post([this, action = std::move(action), bytes = std::move(bytes)]() mutable {
+  surroundings_.workers.post([this, data = std::move(*data), action = std::move(action), truncations = scrub_.truncations]() mutable {
+    auto bytes = data.load_checked();
+    surroundings_.raft.post([this, action = std::move(action), bytes = std::move(bytes), truncations]() mutable {
+      if (!bytes && truncations == scrub_.truncations) on_unreadable_batch(action.start, bytes.error());
       if (bytes) action.response.records = std::move(*bytes);
       else action.response.head.error = ErrorCode::UNKNOWN_SERVER_ERROR;
       reply(action.token, std::move(action.response));
