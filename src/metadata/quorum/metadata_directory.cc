@@ -142,7 +142,12 @@ class Opening {
     auto opened = log::Log::open(files_, result_.folder, options_.log, {.now = options_.now, .is_reopened = true});
     if (!opened) return unexpected(opened.error());
     result_.log = std::move(*opened);
-    for (Notice& line : result_.log->folder().take_notices()) result_.notices.push_back(std::move(line));
+    const std::string epochs = io::join(result_.folder, log::leader_epochs_name);
+    for (Notice& line : result_.log->folder().take_notices()) {
+      // A reopened log expects no power failure. But this file is renamed before it is synced, and the batches have all that it says.
+      if (line.text.starts_with(epochs)) line = {Notice::Level::info, epochs + " is rebuilt from the log"};
+      result_.notices.push_back(std::move(line));
+    }
     return {};
   }
 

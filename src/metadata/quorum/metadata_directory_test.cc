@@ -68,6 +68,15 @@ TEST_F(MetadataDirectoryTest, a_torn_last_write_is_cut_and_said_in_one_line) {
   EXPECT_EQ(node.node().image()->features.metadata_version->level(), 33);
 }
 
+TEST_F(MetadataDirectoryTest, epochs_that_a_power_failure_has_torn_are_rebuilt_without_a_warning) {
+  const std::string path = node.folder + "/leader-epoch-checkpoint";
+  ASSERT_TRUE(files.replace_file(path, Bytes(size_of(path), 0)));
+  node.lines.clear();
+  ASSERT_TRUE(node.start());
+  ASSERT_TRUE(node.run_until_active());
+  EXPECT_EQ(node.lines, std::vector<std::string>());
+}
+
 TEST_F(MetadataDirectoryTest, a_flipped_byte_in_the_log_of_the_only_voter_is_refused_by_file_and_position) {
   flip(log_file(), size_of(log_file()) / 2);
   const std::string reason = refusal(node);
