@@ -34,6 +34,22 @@ def leader_epoch(connection):
     return partition["LeaderEpoch"]
 
 
+def recorded_offset(path):
+    """The offset in a castellan.acknowledged or castellan.committed; 0 when there is none."""
+    places = path.read_text().splitlines() if path.exists() else []
+    return max((int(words[3]) for words in map(str.split, places) if len(words) == 7), default=0)
+
+
+def committed_offset(node):
+    return recorded_offset(node.data / "__cluster_metadata-0" / "castellan.committed")
+
+
+def offline_command(node, command, *flags):
+    """Runs `castellan quorum recover` or `drop-metadata` for a stopped node."""
+    arguments = [castellan_binary(), "quorum", command, "--config", node.write_properties(), *flags]
+    return subprocess.run(arguments, capture_output=True, text=True, timeout=60)
+
+
 class Controller(Node):
     def __init__(self, kind, node_id, folder=None):
         super().__init__(kind, folder=folder, start=False)
@@ -75,10 +91,8 @@ class Controller(Node):
         return max((int(epoch) for epoch in re.findall(r"leads the quorum in epoch (\d+)", self.log_text())), default=0)
 
     def acknowledged_offset(self):
-        """How far its castellan.acknowledged says that it has acknowledged; 0 when there is none."""
-        path = self.data / "castellan.acknowledged"
-        places = path.read_text().splitlines() if path.exists() else []
-        return max((int(words[3]) for words in map(str.split, places) if len(words) == 7), default=0)
+        """The end of the last record that it has acknowledged, apart from NoOpRecords."""
+        return recorded_offset(self.data / "castellan.acknowledged")
 
     def written_directory_id(self):
         lines = (self.data / "meta.properties").read_text().splitlines()

@@ -12,6 +12,10 @@ ImagePublisher::ImagePublisher(Executor& executor, std::function<void()> applied
 void ImagePublisher::publish(ImagePtr image) {
   std::vector<ImagePtr> let_go;  // freed outside the lock, on this thread
   const std::lock_guard lock(mutex_);
+  // After a discarded tail, no reader has applied these offsets of the new history.
+  if (image->last_offset < latest_->last_offset) {
+    for (auto& [reader, applied] : readers_) applied = Offset{-2};
+  }
   held_.push_back(std::exchange(latest_, image));
   for (const auto& [reader, applied] : readers_) reader->set(image);
   while (!held_.empty() && held_.front().use_count() == 1) {

@@ -9,7 +9,8 @@
 namespace castellan::quorum {
 namespace {
 
-void note_record(image::Replay& access, const image::MetadataRecord& record) {
+// Returns whether the record bears on access.
+bool note_record(image::Replay& access, const image::MetadataRecord& record) {
   constexpr int8_t of_a_node = 4;
   const auto* setting = std::get_if<wire::ConfigRecord>(&record.message);
   if ((!setting || setting->resource_type != of_a_node) &&
@@ -21,8 +22,9 @@ void note_record(image::Replay& access, const image::MetadataRecord& record) {
       !std::holds_alternative<wire::RemoveAccessControlEntryRecord>(record.message) &&
       !std::holds_alternative<wire::UserScramCredentialRecord>(record.message) &&
       !std::holds_alternative<wire::RemoveUserScramCredentialRecord>(record.message))
-    return;
+    return false;
   std::ignore = access.apply(record, Offset{-1});  // who reads the log in earnest will complain
+  return true;
 }
 
 }  // namespace
@@ -32,12 +34,15 @@ Result<image::Image> logged_access(io::FileSystem& files, const MetadataDirector
   if (!directory.snapshot || *directory.snapshot == raft::bootstrap_snapshot) {
     for (const auto& record : directory.bootstrap_records) note_record(access, record);
   }
-  TRY(const Offset next, read_logged_records(files, directory, [&](const LoggedRecord& logged) {
-        if (logged.record) note_record(access, *logged.record);
-        return Result<void>{};
-      }));
+  // Not the end of the log: a leader may lack the records after this one, and its log may take long to get there.
+  Offset last_offset{-1};
+  const Offset log_from = directory.snapshot.value_or(raft::SnapshotId{}).offset;
+  TRY_VOID(read_logged_records(files, directory, [&](const LoggedRecord& logged) {
+    if (logged.record && note_record(access, *logged.record) && logged.offset >= log_from) last_offset = logged.offset;
+    return Result<void>{};
+  }));
   image::Image image = access.stable();
-  image.last_offset = next - 1;
+  image.last_offset = last_offset;
   return image;
 }
 

@@ -61,6 +61,9 @@ class Opening {
     if (!options_.is_controller) return false;  // it follows controllers elsewhere
     const auto set = result_.recovered.voters.last();
     const bool who_votes_is_known = !voters().empty() && (!set || set->offset.value >= 0);
+    // `castellan quorum drop-metadata` leaves no voters, but the leader's epoch.
+    const auto& election = result_.recovered.election;
+    if (voters().empty() && election && election->leader != options_.self.id) return false;
     return (is_only_voter() || voters().empty()) && (who_votes_is_known || !options_.knows_others);
   }
 
@@ -209,7 +212,7 @@ class Opening {
     TRY_VOID(open_files());
     const Offset covered = result_.snapshot ? result_.snapshot->offset : Offset{0};
     TRY_VOID(begin_where_epochs_do(covered));
-    if (options_.is_controller) TRY_VOID(read_from_disk_again(covered));
+    if (options_.is_controller && !was_closed_cleanly()) TRY_VOID(read_from_disk_again(covered));
     // A process that was killed leaves what it had not synced in the page cache. What this one says of its log must outlive a power cut, and
     // so must the names.
     if (options_.is_controller) {

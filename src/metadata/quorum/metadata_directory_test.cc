@@ -26,6 +26,7 @@ class MetadataDirectoryTest : public testing::Test {
     ASSERT_TRUE(started) << started.error().message;
     ASSERT_TRUE(node.run_until_active());
     world.run_for(time);
+    ASSERT_TRUE(node.set_quota(std::to_string(node.life())));
     ASSERT_TRUE(node.stop());
   }
   void SetUp() override {
@@ -359,7 +360,7 @@ TEST_F(WithSnapshots, the_scrub_replaces_a_damaged_newest_snapshot) {
 }
 
 TEST_F(WithSnapshots, damage_in_the_log_behind_the_newest_snapshot_is_refused) {
-  flip(log_file(), size_of(log_file()) - 100);
+  flip(log_file(), size_of(log_file()) - 150);  // in the last batch but one
   const std::string reason = refusal(many);
   EXPECT_NE(reason.find(log_file()), std::string::npos) << reason;
 }

@@ -55,7 +55,9 @@ void MetadataLoop::post_start() {
     });
     if (first_snapshot_ && *first_snapshot_ != raft::bootstrap_snapshot) {
       if (auto loaded = load_snapshot(*first_snapshot_); !loaded) return fail_node(loaded.error().message);
-      if (!failed_) resume_downgrade();
+      if (failed_) return;
+      publish(std::make_shared<image::Replay>(*committed_replay_));
+      resume_downgrade();
     }
   });
 }
@@ -184,7 +186,6 @@ Result<void> MetadataLoop::load_snapshot(raft::SnapshotId id) {
   snapshot_pace_.restart(now().monotonic);
   snapshot_pace_.set_size(reader->size());
   print_(logging::Level::info, fmt::format("metadata snapshot {} loaded: {} records in {} ms", id, records, (now().monotonic - begun).count() / 1'000'000));
-  publish(std::make_shared<image::Replay>(*committed_replay_));
   return {};
 }
 
@@ -192,11 +193,24 @@ void MetadataLoop::on_snapshot_needed(raft::SnapshotId id) {
   if (!std::exchange(reading_, false) || active() || failed_) return;
   if (auto loaded = load_snapshot(id); !loaded) return fail_node(loaded.error().message);
   if (failed_) return;
+  publish(std::make_shared<image::Replay>(*committed_replay_));
   // A node that missed a downgrade never reads its records, so this line stands for "the downgrade is complete".
   print_(logging::Level::info, fmt::format("node {} has skipped to metadata snapshot {}, at metadata.version {}", config_->node_id, id,
                         committed_replay_->stable().features.version_or_minimum().name()));
   maybe_activate();
   request_batches();
+}
+
+// The snapshot of the start ended in that tail. Its image stays published until the log is replayed again: an earlier one would lack changes.
+void MetadataLoop::on_tail_discarded(Offset end, std::optional<raft::SnapshotId> snapshot) {
+  if (failed_ || next_ <= end) return;
+  committed_replay_ = std::make_shared<image::Replay>();
+  next_ = Offset{0};
+  last_epoch_ = Epoch{0};
+  published_ = Offset{-1};
+  note_progress();
+  if (!snapshot) return;
+  if (auto loaded = load_snapshot(*snapshot); !loaded) fail_node(loaded.error().message);
 }
 
 // `replay` is the committed state, and nobody changes it any more.

@@ -61,6 +61,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   void on_control_records(Offset base, Offset end, uint64_t generation, int16_t kraft_version, std::vector<NodeId> voters) override;
   void on_batches(SharedBytes batches) override;
   void on_snapshot_needed(raft::SnapshotId id) override;
+  void on_tail_discarded(Offset end, std::optional<raft::SnapshotId> snapshot) override;
   void on_snapshot_allowed(raft::SnapshotId id, const raft::ControlRecords& control) override;
   void on_snapshot_refused(raft::SnapshotId id, const std::string& reason) override;
   void on_snapshot_requested(Offset end) override;
@@ -107,7 +108,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   void request_batches();
   void apply_batches(BytesView batches);
   Result<void> apply_control_batch(const record::BatchView& batch);
-  Result<void> load_snapshot(raft::SnapshotId id);
+  Result<void> load_snapshot(raft::SnapshotId id);  // publishes nothing
   void publish(std::shared_ptr<const image::Replay> replay);
   void fail_node(const std::string& reason);
 

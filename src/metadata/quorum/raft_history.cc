@@ -5,6 +5,8 @@
 // twice, because it was started on an empty volume or an old copy. So a replica that has had no leader for a while
 // fetches its own last batch again, and compares it, before it accepts a response of the leader.
 //
+// Such an epoch differs from its first record on, so a difference puts the whole epoch in doubt (raft_tail.cc).
+//
 // The comparison is skipped if either log has already deleted that batch, or cannot read it.
 
 #include "metadata/quorum/raft_loop.h"
@@ -73,7 +75,8 @@ void RaftLoop::compare_last_batch(CompletedFetch fetch, uint32_t own_crc, const 
   const raft::ResponseHead& head = response.head;
   const auto retry = [&] { step(raft::Response{fetch.request_id, raft::NoResponse{}}); };
   const bool still_leads = head.error == ErrorCode::NONE || head.error == ErrorCode::UNKNOWN_SERVER_ERROR;
-  if (shut_down_ || head.error_top != ErrorCode::NONE || !still_leads) return retry();
+  const bool is_current = !shut_down_ && fetch.at == core_->log().last();
+  if (!is_current || head.error_top != ErrorCode::NONE || !still_leads) return retry();
   const auto theirs = first_valid_batch(response.records);
   if (!theirs || (position_after(*theirs) == fetch.at && theirs->crc() == own_crc)) {
     // The core may have given up on this fetch. The next one then needs no comparison.
@@ -82,13 +85,16 @@ void RaftLoop::compare_last_batch(CompletedFetch fetch, uint32_t own_crc, const 
   }
   // A deposed leader may have replaced an uncommitted batch while it read the response.
   if (response.high_watermark < fetch.at.offset.value) return retry();
-  fail_node(raft::other_history_text(head.leader, head.epoch,
-                                     fmt::format("they have different records at offset {}", fetch.at.offset - 1)));
+  on_other_history({.leader = head.leader,
+                    .epoch = head.epoch,
+                    .diverges_at = core_->log().epochs.last().transform([](const auto& last) { return last.start; }),
+                    .evidence = fmt::format("they have different records at offset {}", fetch.at.offset - 1)});
+  retry();
 }
 
 void RaftLoop::accept_fetch(CompletedFetch fetch) {
   const raft::FetchResponse& response = fetch.response;
-  if (continues_log(response))
+  if (continues_log(response) && fetch.at == core_->log().last())
     same_history_until_ = std::max(same_history_until_, fetch.sent + core_config_.fetch_timeout);
   const bool is_from_leader = response.head.error_top == ErrorCode::NONE && response.head.error == ErrorCode::NONE;
   if (is_from_leader && response.high_watermark >= 0)

@@ -33,7 +33,8 @@ RaftLoop::RaftLoop(Surroundings surroundings, const Options& options, raft::Conf
       standby_patience_(options.standby_patience),
       acknowledged_file_(surroundings_.files, options.directory),
       committed_file_(surroundings_.files, folder_, committed_name),
-      acknowledged_(recovered_.acknowledged) {
+      acknowledged_(recovered_.acknowledged),
+      ends_to_acknowledge_{recovered_.log.end} {
   if (!surroundings_.channel) return;
   surroundings_.channel->on_connection([this](const io::Endpoint& peer) { peer_versions_.note_connection({peer.host, peer.port}); });
 }
@@ -290,6 +291,7 @@ void RaftLoop::perform(raft::Action& action) {
       if (asked.empty()) return;
       asked.mapped()(in.error == ErrorCode::NONE ? Result<void>() : Result<void>(unexpected(Error{in.error, in.message})));
     }
+    void operator()(raft::OtherHistory& in) { loop.on_other_history(std::move(in)); }
     void operator()(raft::Stop& in) { loop.fail_node(in.reason); }
     void operator()(raft::Warn& in) { loop.print(logging::Level::warn, in.text); }
     void operator()(raft::ShutDownDone&) { loop.stop_by_ = loop.now().monotonic; }

@@ -53,6 +53,9 @@ class QuorumListener {
   // What read_committed asked for: whole committed batches from the offset asked for on; or the snapshot to load instead.
   virtual void on_batches(SharedBytes batches) = 0;
   virtual void on_snapshot_needed(raft::SnapshotId id) = 0;
+  // The log was truncated to `end`, and later snapshots were deleted. `snapshot` is the latest that remains. Nothing after `end` was
+  // announced as committed.
+  virtual void on_tail_discarded(Offset end, std::optional<raft::SnapshotId> snapshot) = 0;
   // Whether a snapshot may be written, and what it says in its control records.
   virtual void on_snapshot_allowed(raft::SnapshotId id, const raft::ControlRecords& control) = 0;
   virtual void on_snapshot_refused(raft::SnapshotId id, const std::string& reason) = 0;
@@ -181,11 +184,18 @@ class RaftLoop final : public Loop {
   void compare_last_batch(CompletedFetch fetch, uint32_t own_crc, const raft::FetchResponse& response);
   void accept_fetch(CompletedFetch fetch);
 
+  // --- raft_tail.cc
+  void on_other_history(raft::OtherHistory history);
+  void check_tail(const raft::OtherHistory& history);
+  Result<Offset> find_end_without_changes(const raft::OtherHistory& history);
+  std::optional<raft::SnapshotId> latest_snapshot_until(Offset end) const;
+  Result<void> discard_tail(Offset end);
+
   // --- raft_positions.cc. The first two return whether the operation has succeeded.
   bool write_position(AcknowledgedFile& file, raft::LogPosition position);
   bool check_position_file(const Result<void>& done);
   std::optional<raft::LogPosition> position_at(Offset end) const;
-  bool write_acknowledged(Offset end);
+  bool write_acknowledged(Offset synced);
   void acknowledge(int64_t sync_id, Offset end);
   void record_acknowledged();
 
@@ -251,6 +261,9 @@ class RaftLoop final : public Loop {
   AcknowledgedFile acknowledged_file_;
   AcknowledgedFile committed_file_;
   std::optional<raft::LogPosition> acknowledged_;
+  // Where the appends end that hold more than NoOpRecords: the last one that is synced, and all later ones. Never empty.
+  std::deque<Offset> ends_to_acknowledge_;
+  bool is_checking_tail_ = false;
   std::atomic<bool> has_outdated_address_ = false;
   MonotonicTime same_history_until_{INT64_MIN};  // until then the leader's responses need no comparison
   bool cleaning_ = false;

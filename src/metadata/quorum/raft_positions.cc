@@ -3,7 +3,11 @@
 
 // The raft loop records how far its log is acknowledged and committed (doc/internals/formats/acknowledged.md).
 // The acknowledged position is synced after the log and before the acknowledgement. Invalid bytes behind it were
-// therefore never promised to anybody. The committed position is only written, so it is exact after a kill.
+// therefore never promised to anybody, or were NoOpRecords. The committed position is only written, so it is exact
+// after a kill.
+//
+// NoOpRecords do not advance the acknowledged position. The first record of an epoch does: a voter without it could
+// elect a candidate that lacks the earlier records which that epoch has committed (Raft, section 5.4.2).
 
 #include "common/logging/logger.h"
 #include "metadata/quorum/raft_loop.h"
@@ -31,7 +35,7 @@ bool RaftLoop::write_position(AcknowledgedFile& file, raft::LogPosition position
   return check_position_file(file.write({cluster_id_, core_config_.directory, position}));
 }
 
-// A shortage only makes the file lag, until the next record.
+// A shortage only makes the file lag, until the next sync of the log.
 bool RaftLoop::check_position_file(const Result<void>& done) {
   if (done) return true;
   if (!io::is_shortage(done.error())) {
@@ -50,9 +54,13 @@ std::optional<raft::LogPosition> RaftLoop::position_at(Offset end) const {
   return epoch.transform([end](Epoch last) { return raft::LogPosition{end, last}; });
 }
 
-// The log is synced up to `end`. Returns whether the file has changed.
-bool RaftLoop::write_acknowledged(Offset end) {
-  const auto position = position_at(end);
+// Returns whether the file has changed.
+bool RaftLoop::write_acknowledged(Offset synced) {
+  while (ends_to_acknowledge_.size() > 1 && ends_to_acknowledge_[1] <= synced) ends_to_acknowledge_.pop_front();
+  const Offset end = std::min(ends_to_acknowledge_.front(), synced);
+  auto position = position_at(end);
+  // Retention has deleted that record before the file could be written.
+  if (!position && (!acknowledged_ || acknowledged_->offset < end)) position = position_at(synced);
   if (!core_config_.can_become_voter || failed_ || shut_down_ || !position || acknowledged_ == position) return false;
   // A log that lacks what was acknowledged does not lower the record: it would vote after the next start.
   if (!core_->has_what_it_acknowledged() && position < acknowledged_) return false;
@@ -75,7 +83,15 @@ void RaftLoop::acknowledge(int64_t sync_id, Offset end) {
 // Runs before the actions of a step. It covers the rare changes of the position that no sync of the log precedes: a
 // start, a truncation and a downloaded snapshot.
 void RaftLoop::record_acknowledged() {
-  const Offset synced = core_->log().synced_end;
+  const raft::LogSummary& summary = core_->log();
+  const bool is_truncated = summary.end < ends_to_acknowledge_.back();
+  if (summary.start == summary.end) {
+    ends_to_acknowledge_.assign(1, summary.end);
+  } else if (is_truncated) {
+    std::erase_if(ends_to_acknowledge_, [&](Offset end) { return end >= summary.end; });
+    ends_to_acknowledge_.push_back(summary.end);
+  }
+  const Offset synced = summary.synced_end;
   const bool is_being_synced =
       acknowledged_ && acknowledged_->offset > synced && position_at(acknowledged_->offset) == acknowledged_;
   if (!is_being_synced && write_acknowledged(synced)) check_position_file(acknowledged_file_.sync());

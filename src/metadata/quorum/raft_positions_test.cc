@@ -15,7 +15,7 @@ namespace raft_positions_test {
 
 using std::chrono::milliseconds;
 
-// The node has a snapshot and some batches behind it. It has just committed the last one.
+// The node has a snapshot and some batches behind it. It has just committed the last one, which is a change.
 class RecordedPositions : public testing::Test {
  protected:
   struct Batch {
@@ -30,6 +30,7 @@ class RecordedPositions : public testing::Test {
     ASSERT_TRUE(world.run_until([&] { return log::list_snapshots(files, node.folder)->size() > 1; }));
     snapshot_end = Offset{log::list_snapshots(files, node.folder)->back().end_offset};
     ASSERT_TRUE(world.run_until([&] { return node.node().view().high_watermark >= snapshot_end + 5; }));
+    ASSERT_TRUE(node.set_quota("last"));
     end = node.node().view().high_watermark;
     const Bytes bytes = *files.read_file(segment);
     record::BatchScanner scanner(bytes);
@@ -101,12 +102,27 @@ TEST_F(RecordedPositions, are_exact_after_a_kill) {
 
 TEST_F(RecordedPositions, the_acknowledged_one_outlasts_a_power_failure_right_after_a_commit) {
   for (int round = 0; round < 3; ++round) {
-    ASSERT_TRUE(world.run_until([&] { return node.node().view().high_watermark > end; }));
+    ASSERT_TRUE(node.run_until_active() && node.set_quota(std::to_string(round)));
     end = node.node().view().high_watermark;
     node.kill();
     ASSERT_GE((*AcknowledgedFile(files, node.directory).read())->position.offset, end);
     ASSERT_TRUE(node.start());
   }
+}
+
+// As in a copy of a running node, which takes the log first.
+TEST_F(RecordedPositions, a_log_that_lacks_only_no_ops_starts_and_votes) {
+  const std::string file = io::join(node.directory, acknowledged_name);
+  world.run_for(milliseconds(3000));
+  ASSERT_GT(node.node().view().high_watermark, end);
+  ASSERT_TRUE(copy->replace_file(file, *files.read_file(file)));
+  EXPECT_TRUE(open(1));
+  EXPECT_TRUE(votes());
+
+  ASSERT_TRUE(node.set_quota("later"));
+  ASSERT_TRUE(copy->replace_file(file, *files.read_file(file)));
+  EXPECT_FALSE(open(1));
+  EXPECT_FALSE(votes());
 }
 
 TEST_F(RecordedPositions, a_damaged_voter_votes_only_if_a_snapshot_covers_all_of_its_damage) {

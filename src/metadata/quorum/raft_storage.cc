@@ -8,6 +8,7 @@
 #include "common/base/planted_fault.h"
 #include "common/base/saturating.h"
 #include "log/quorum_state_file.h"
+#include "metadata/quorum/metadata_changes.h"
 #include "metadata/quorum/raft_loop.h"
 #include "protocol/record/control.h"
 #include "protocol/record/reader.h"
@@ -85,6 +86,7 @@ void RaftLoop::append(raft::Append& action) {
   CHECK(appended->first_offset == action.base.value && appended->last_offset + 1 == action.end.value, "appended [{}, {}] instead of [{}, {})",
         appended->first_offset, appended->last_offset, action.base, action.end);
   CHECK(tail_.empty() || tail_.back().end == action.base, "[{}, {}) does not join the tail, which ends at {}", action.base, action.end, tail_.back().end);
+  if (core_config_.can_become_voter && !has_only_no_ops(action.batches)) ends_to_acknowledge_.push_back(action.end);
   tail_bytes_ += action.batches.size();
   tail_.push_back({action.base, action.end, std::make_shared<const Bytes>(std::move(action.batches))});
   while (tail_bytes_ > tail_limit && tail_.size() > 1) {

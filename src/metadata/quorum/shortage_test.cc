@@ -123,8 +123,7 @@ TEST_F(ShortageTest, the_acknowledged_position_is_synced_without_a_free_descript
   files.fail_when([](Operation operation, const std::string& /*path*/) {
     return operation == Operation::open ? std::optional(EMFILE) : std::nullopt;
   });
-  const Offset before = node.node().view().high_watermark;
-  ASSERT_TRUE(world.run_until([&] { return node.node().view().high_watermark > before; }));
+  ASSERT_TRUE(node.set_quota("user"));
   const Offset committed = node.node().view().high_watermark;
   node.kill();
   files.fail_when(nullptr);

@@ -14,6 +14,7 @@
 #include "metadata/raft/control_records.h"
 #include "protocol/record/builder.h"
 #include "protocol/wire/codec.h"
+#include "protocol/wire/messages/alter_client_quotas_request.h"
 #include "protocol/wire/messages/fetch_request.h"
 #include "protocol/wire/messages/kraft_version_record.h"
 #include "protocol/wire/messages/voters_record.h"
@@ -201,6 +202,20 @@ Result<Bytes> TestNode::call(int16_t api_key, int16_t version, Bytes body) {
                 [&](Result<Bytes> result) { answer = std::move(result); });
   if (!world_.run_until([&] { return answer.has_value(); })) return fail(ErrorCode::REQUEST_TIMED_OUT, "no answer to API {}", api_key);
   return std::move(*answer);
+}
+
+Result<void> TestNode::set_quota(const std::string& user) {
+  wire::AlterClientQuotasRequest request;
+  auto& entry = request.entries.emplace_back();
+  auto& entity = entry.entity.emplace_back();
+  entity.entity_type = "user";
+  entity.entity_name = user;
+  auto& operation = entry.ops.emplace_back();
+  operation.key = "consumer_byte_rate";
+  operation.value = 1000;
+  TRY(Bytes body, wire::encode_to_bytes(request, 1));
+  TRY_VOID(call(wire::AlterClientQuotasRequest::info().key, 1, std::move(body)));
+  return {};
 }
 
 Result<Bytes> TestNode::fetch_as_observer(int64_t offset, int32_t last_epoch, int32_t max_bytes) {

@@ -102,6 +102,8 @@ class TestNode {
   bool run_until_active() { return world_.run_until([&] { return node_->view().active; }); }
   // Sends a request and runs until its answer is there.
   Result<Bytes> call(int16_t api_key, int16_t version, Bytes body);
+  // Commits one change of the metadata: a quota of that user.
+  Result<void> set_quota(const std::string& user);
   // What an observer gets that has the log up to there: a FetchResponse of that version. Records in it are views of the bytes.
   static constexpr int16_t fetch_version = 17;
   Result<Bytes> fetch_as_observer(int64_t offset, int32_t last_epoch, int32_t max_bytes);

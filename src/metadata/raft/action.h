@@ -125,6 +125,15 @@ struct KRaftVersionAnswer {
   std::string message;
 };
 
+// The leader's log contradicts what this replica knows to be committed. The shell reads the records. It responds with
+// DiscardTail if they change no metadata, and stops the node otherwise.
+struct OtherHistory {
+  NodeId leader;
+  Epoch epoch;
+  std::optional<Offset> diverges_at;  // none: a snapshot hides the offset
+  std::string evidence;
+};
+
 struct Stop {
   std::string reason;  // the node cannot go on
 };
@@ -138,6 +147,7 @@ struct Warn {
 struct ShutDownDone {};
 
 using Action = std::variant<SaveElection, Append, Sync, Truncate, RestartLog, Send, Reply, ReplyWithRecords, ReplyWithSnapshot, StoreSnapshotChunk,
-                            DropSnapshotDownload, Committed, LeaderChanged, OwnRecords, ProposalRejected, KRaftVersionAnswer, Stop, Warn, ShutDownDone>;
+                            DropSnapshotDownload, Committed, LeaderChanged, OwnRecords, ProposalRejected, KRaftVersionAnswer, OtherHistory, Stop, Warn,
+                            ShutDownDone>;
 
 }  // namespace castellan::raft

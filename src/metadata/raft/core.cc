@@ -57,6 +57,7 @@ void Core::step(Now now, Input input) {
       CHECK(core.may_clean_to(in.start), "the log was cleaned to {}", in.start);
       core.log_.advance_start(in.start);
     }
+    void operator()(DiscardTail& in) { core.discard_tail(in.end); }
     void operator()(PeerLost& in) { core.on_peer_lost(in.node); }
     void operator()(Resign& in) {
       auto* leader = std::get_if<Leader>(&core.role_);

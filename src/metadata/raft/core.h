@@ -80,9 +80,6 @@ struct Recovered {
   Offset committed;
 };
 
-// The reason why a node stops whose leader has another history of the metadata, with the remedies.
-std::string other_history_text(NodeId leader, Epoch epoch, std::string_view evidence);
-
 class Core {
  public:
   Core(Config config, Recovered recovered, Now now);
@@ -190,9 +187,10 @@ class Core {
   Duration fetch_timeout_behind(NodeId leader) const;
 
   // other_history.cc
-  // Stops the node if the response proves that the leader lacks committed records of this replica.
-  bool rejects_history(const FetchResponse& response);
-  void on_earlier_epoch(NodeId from, Epoch epoch);
+  // Returns whether the response proves that the leader lacks committed records of this replica. It then adds OtherHistory.
+  bool rejects_history(NodeId from, const FetchResponse& response, std::optional<Offset> diverges_at);
+  void discard_tail(Offset end);
+  void on_earlier_epoch(NodeId from, const ResponseHead& head);
   void on_second_leader(const ResponseHead& head);
 
   // withheld_vote.cc

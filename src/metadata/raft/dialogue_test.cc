@@ -82,6 +82,7 @@ class Dialogue {
     if (command.name == "snapshot-written") return step(SnapshotWritten{command.position("id")});
     if (command.name == "snapshot-stored") return step(SnapshotStored{.id = command.position("id"), .voters = {}, .kraft_version = {}});
     if (command.name == "snapshot-not-stored") return step(SnapshotNotStored{command.position("id")});
+    if (command.name == "discard-tail") return step(DiscardTail{Offset{command.number("end", 0)}});
     if (command.name == "address") {
       output_ += core_->has_outdated_address() ? "outdated\n" : "current\n";
       return;

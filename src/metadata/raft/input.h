@@ -63,6 +63,12 @@ struct LogCleaned {
   Offset start;
 };
 
+// The response to OtherHistory, for a follower of that epoch: the records from `end` on change no metadata. None of them was
+// announced by Committed, and the shell has deleted the snapshots that end after `end`.
+struct DiscardTail {
+  Offset end;
+};
+
 // The connection by which this replica fetches from `node` ended, and could not be made again.
 struct PeerLost {
   NodeId node;
@@ -89,6 +95,6 @@ struct ShutDown {};
 struct Tick {};
 
 using Input = std::variant<Request, Response, Proposal, Synced, SnapshotStored, SnapshotNotStored, SnapshotWritten, LogCleaned, PeerLost, Resign, UpgradeKRaftVersion,
-                           ShutDown, Tick>;
+                           DiscardTail, ShutDown, Tick>;
 
 }  // namespace castellan::raft

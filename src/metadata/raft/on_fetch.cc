@@ -137,12 +137,12 @@ void Core::on_fetch_response(NodeId from, FetchResponse& response) {
       connections_.back_off(from, now_.monotonic + retry_backoff());
       return;
     }
-    if (rejects_history(response)) return;
     Offset target = std::min(there.offset, log_.end);
     if (there.epoch.value > 0) {
       const LogPosition here = log_.end_of(there.epoch);
       target = here.epoch == there.epoch ? std::min(here.offset, there.offset) : here.offset;
     }
+    if (rejects_history(from, response, target)) return;
     if (planted(Fault::truncates_too_far) && target.value > 0) {
       target = log_.end_of(log_.epochs.epoch_at(target - 1).value_or(Epoch{0}) - 1).offset;
     }
@@ -161,7 +161,7 @@ void Core::on_fetch_response(NodeId from, FetchResponse& response) {
       connections_.back_off(from, now_.monotonic + retry_backoff());
       return;
     }
-    if (rejects_history(response)) return;
+    if (rejects_history(from, response, std::nullopt)) return;
     fetched();
     follower->download = Follower::Download{.id = id};
     return;

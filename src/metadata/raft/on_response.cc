@@ -83,7 +83,7 @@ bool Core::on_response_head(NodeId from, const ResponseHead& head) {
   }
   if (head.epoch < epoch_ || !can_be(head.epoch) || head.error == ErrorCode::UNKNOWN_LEADER_EPOCH) {
     // It is behind, and may be so for long: one that resigned goes one epoch ahead, and a majority may not be there to follow.
-    if (head.epoch.value >= 0 && head.epoch < epoch_) on_earlier_epoch(from, head.epoch);
+    if (head.epoch.value >= 0 && head.epoch < epoch_) on_earlier_epoch(from, head);
     back_off();
     return false;
   }

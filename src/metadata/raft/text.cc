@@ -145,6 +145,9 @@ std::string to_text(const Action& action) {
                  [](const KRaftVersionAnswer& in) {
                    return fmt::format("kraft-version {} {}{}", in.token, error_name(in.error), in.message.empty() ? "" : ": " + in.message);
                  },
+                 [](const OtherHistory& in) {
+                   return fmt::format("other-history from={}: {}", in.diverges_at ? std::to_string(in.diverges_at->value) : "unknown", in.evidence);
+                 },
                  [](const Stop& in) { return "stop: " + in.reason; },
                  [](const Warn& in) { return "warn: " + in.text; },
                  [](const ShutDownDone&) { return std::string("shut-down-done"); }},

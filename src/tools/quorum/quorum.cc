@@ -55,6 +55,10 @@ CommandLine quorum_command_line() {
              {"--truncate-at-damage", "", Kind::flag, false, 0, "Discards the metadata from the first corrupt record on. Keeps copies of the files."},
              {"--dry-run", "", Kind::flag, false, 1, "Shows the planned change, and changes nothing."},
              {"--yes", "", Kind::flag, false, 1, "Applies the recovery."}}},
+           {"drop-metadata", "Makes a stopped node give up its metadata log, so that it fetches the leader's. Keeps a copy.",
+            {{"--config", "-c", Kind::value, true, 0, "The node's configuration file."},
+             {"--dry-run", "", Kind::flag, false, 1, "Shows the planned change, and changes nothing."},
+             {"--yes", "", Kind::flag, false, 1, "Moves the metadata log and its snapshots aside."}}},
            {"compare", "Shows which of several stopped controllers has the longest log.", {}, "DIR", "The metadata log directory of a stopped controller."}}};
 }
 
@@ -197,8 +201,9 @@ int run_quorum(std::span<const std::string> arguments, Environment& environment)
   const Parsed parsed = quorum_command_line().parse(command_first(arguments, connection_options()), environment.files);
   if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
   if (parsed.command == "compare") return end_with(compare_directories(parsed.positionals, environment), environment);
-  if (parsed.command == "recover") {
+  if (parsed.command == "recover" || parsed.command == "drop-metadata") {
     const auto mode = parsed.has("--yes") ? RecoverMode::yes : parsed.has("--dry-run") ? RecoverMode::dry_run : RecoverMode::show;
+    if (parsed.command == "drop-metadata") return end_with(drop_node_metadata(*parsed.value("--config"), mode, environment), environment);
     return end_with(recover_quorum(*parsed.value("--config"), mode, parsed.has("--truncate-at-damage"), environment), environment);
   }
   if (!parsed.has("--bootstrap-server") && !parsed.has("--bootstrap-controller"))

@@ -10,6 +10,7 @@
 #include "auth/java_compat/providers.h"
 #include "log/directory/directory.h"
 #include "server/node/listeners/host_names.h"
+#include "metadata/quorum/drop_metadata.h"
 #include "metadata/quorum/recover.h"
 
 namespace castellan::cli {
@@ -21,8 +22,22 @@ Result<config::ServerConfig> read_config(const std::string& file, const io::File
   auto server = config::ServerConfig::parse(java_compat::resolve_providers_leniently(properties));
   if (!server) return fail(server.error().code, "{}: {}", file, server.error().message);
   settle_directory_names(*server, files);
-  if (!server->is_controller) return fail(ErrorCode::INVALID_CONFIG, "{}: process.roles does not name the controller role: only a controller can be a voter", file);
   return server;
+}
+
+// All of the node's directories: it must be down as a whole.
+Result<std::vector<std::unique_ptr<io::FileLock>>> lock_node(const config::ServerConfig& server, io::FileSystem& files) {
+  std::vector<std::unique_ptr<io::FileLock>> locks;
+  for (const std::string& directory : server.all_directories()) {
+    const bool metadata = directory == server.metadata_log_dir;
+    if (!files.is_directory(directory)) {
+      if (metadata) return fail(ErrorCode::INVALID_CONFIG, "the metadata directory {} does not exist", directory);
+      continue;
+    }
+    TRY(auto lock, log::lock_directory(files, directory));
+    locks.push_back(std::move(lock));
+  }
+  return locks;
 }
 
 std::string upper_case(std::string text) {
@@ -63,17 +78,8 @@ std::vector<io::Endpoint> quorum_addresses(const config::ServerConfig& server, c
 
 Result<std::string> recover_quorum(const std::string& config_file, RecoverMode mode, bool truncates_at_damage, Environment& environment) {
   TRY(const auto server, read_config(config_file, environment.files));
-  // All of the node's directories: it must be down as a whole.
-  std::vector<std::unique_ptr<io::FileLock>> locks;
-  for (const std::string& directory : server.all_directories()) {
-    const bool metadata = directory == server.metadata_log_dir;
-    if (!environment.files.is_directory(directory)) {
-      if (metadata) return fail(ErrorCode::INVALID_CONFIG, "the metadata directory {} does not exist", directory);
-      continue;
-    }
-    TRY(auto lock, log::lock_directory(environment.files, directory));
-    locks.push_back(std::move(lock));
-  }
+  if (!server.is_controller) return fail(ErrorCode::INVALID_CONFIG, "{}: process.roles does not name the controller role: only a controller can be a voter", config_file);
+  TRY(const auto locks, lock_node(server, environment.files));
   TRY(const auto survey, quorum::survey_directory(environment.files, server.metadata_log_dir));
   TRY(const auto plan, quorum::plan_recovery(survey, {.node = server.node_id, .listeners = controller_endpoints(server), .static_voters = static_voters(server),
                                                       .server = std::make_shared<const config::ServerConfig>(server), .truncates_at_damage = truncates_at_damage}));
@@ -94,6 +100,23 @@ Result<std::string> recover_quorum(const std::string& config_file, RecoverMode m
                     "Recovered: node {} is the only voter. What was changed is kept in {}.\n"
                     "Start it, make the brokers' controller.quorum.bootstrap.servers name its address, and add other controllers with add-controller.\n",
                     server.node_id, copies);
+}
+
+Result<std::string> drop_node_metadata(const std::string& config_file, RecoverMode mode, Environment& environment) {
+  TRY(const auto server, read_config(config_file, environment.files));
+  TRY(const auto locks, lock_node(server, environment.files));
+  TRY(const auto survey, quorum::survey_directory(environment.files, server.metadata_log_dir));
+  TRY_VOID(quorum::check_may_drop(survey, static_voters(server)));
+  const std::string text = fmt::format("The metadata log in {} ends at offset {} in epoch {}.\n"
+                                       "Node {} gives up this log and its snapshots, and fetches the leader's at its next start. No partition is changed.\n",
+                                       survey.folder, survey.end.offset, survey.end.epoch, server.node_id);
+  if (mode == RecoverMode::dry_run) return text + "DRY RUN: nothing was changed.\n";
+  if (mode == RecoverMode::show) {
+    environment.out << text;
+    return fail(ErrorCode::INVALID_REQUEST, "Nothing was changed. Run again with --yes to do this, while the quorum has a leader without this node");
+  }
+  TRY(const std::string copy, quorum::drop_metadata(environment.files, survey, server.is_controller));
+  return text + fmt::format("The files are kept in {}. Start the node.\n", copy);
 }
 
 }  // namespace castellan::cli

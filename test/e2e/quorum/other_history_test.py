@@ -3,15 +3,13 @@
 """A broker keeps its metadata when the controllers have another history: after a recovery, or on a wrong volume."""
 
 import shutil
-import subprocess
 import sys
 import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.node import wait_until  # noqa: E402
-from lib.paths import castellan_binary  # noqa: E402
-from lib.quorum import Quorum  # noqa: E402
+from lib.quorum import Quorum, committed_offset, offline_command  # noqa: E402
 
 FOLDER = "__cluster_metadata-0"
 SEGMENT = f"{FOLDER}/{0:020}.log"
@@ -28,16 +26,20 @@ class OtherHistory(unittest.TestCase):
             if node.running():
                 node.kill()
         self.brokers_log = (self.broker.data / SEGMENT).read_bytes()
-        self.end = max(controller.acknowledged_offset() for controller in self.quorum.controllers)
+        self.end = max(committed_offset(controller) for controller in self.quorum.controllers)
 
     def start_and_outgrow_the_broker(self):
         self.controller.properties["metadata.max.idle.interval.ms"] = "10"
         self.controller.start()
-        wait_until(lambda: self.controller.acknowledged_offset() > self.end + 5, 30, "the other log is longer")
+        wait_until(lambda: committed_offset(self.controller) > self.end + 5, 30, "the other log is longer")
 
     def recover(self, *flags):
-        command = [castellan_binary(), "quorum", "recover", "--config", self.controller.write_properties(), "--yes"]
-        return subprocess.run([*command, *flags], capture_output=True, text=True, timeout=60)
+        return offline_command(self.controller, "recover", "--yes", *flags)
+
+    def drop_the_brokers_metadata(self):
+        dropped = offline_command(self.broker, "drop-metadata", "--yes")
+        self.assertEqual(dropped.returncode, 0, dropped.stderr)
+        self.broker.start()
 
     def assert_broker_refuses(self):
         for _ in range(2):
@@ -72,8 +74,7 @@ class OtherHistory(unittest.TestCase):
         self.assertEqual(self.recover().returncode, 0)
         self.start_and_outgrow_the_broker()
         self.assert_broker_refuses()
-        shutil.rmtree(self.broker.data / FOLDER)
-        self.broker.start()
+        self.drop_the_brokers_metadata()
         self.assertEqual(set(self.quorum.topics()), {"old"})
 
     def test_a_broker_waits_beside_an_empty_controller_of_an_earlier_epoch(self):
@@ -109,6 +110,24 @@ class OtherHistory(unittest.TestCase):
         self.assert_broker_refuses()
         self.assert_serves_with_the_own_volume()
 
+    def test_a_broker_beside_a_copy_of_an_earlier_epoch_names_the_cause_and_the_command(self):
+        self.start()
+        self.controller.stop()
+        backup = shutil.copytree(self.controller.data, self.controller.folder / "backup")
+        for _ in range(3):
+            self.controller.restart()
+        self.broker.create_topic("after-the-backup")
+        self.unmount()
+        backup.rename(self.controller.data)
+        self.controller.start()
+        self.broker.properties["controller.quorum.fetch.timeout.ms"] = "700"
+        self.broker.start(wait=False)
+        wait_until(lambda: "castellan quorum drop-metadata" in self.broker.log_text(), 30, self.broker.log_tail)
+        self.assertIn("an old copy", self.broker.log_text())
+        self.broker.kill()
+        self.drop_the_brokers_metadata()
+        self.assertEqual(set(self.quorum.topics()), {"old"})
+
     def test_the_only_controller_gives_up_damaged_records_only_when_it_is_told_to(self):
         self.start()
         for name in ("damaged-topic", "later"):
@@ -120,8 +139,7 @@ class OtherHistory(unittest.TestCase):
         self.assertIn("are lost", self.recover("--truncate-at-damage").stdout)
         self.controller.start()
         self.assert_broker_refuses()
-        shutil.rmtree(self.broker.data / FOLDER)
-        self.broker.start()
+        self.drop_the_brokers_metadata()
         self.assertEqual(set(self.quorum.topics()), {"old"})
 
 

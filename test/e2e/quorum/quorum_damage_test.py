@@ -60,7 +60,7 @@ class QuorumDamage(unittest.TestCase):
         quorum.wait_caught_up(*quorum.controllers)
         lagging.kill()
         self.names += self.create("acknowledged")
-        end = max(quorum.log_ends().values())
+        end = leader.acknowledged_offset()
         wait_until(lambda: other.acknowledged_offset() >= end, 10, lambda: f"what {other.node_id} acknowledged is remembered")
         leader.kill()
         other.kill()

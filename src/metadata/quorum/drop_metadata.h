@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Makes a stopped node forget its metadata, so that it fetches the leader's. An operator does that when the node has
+// changes that the quorum has lost.
+//
+//   TRY(const Survey survey, survey_directory(files, directory));
+//   TRY_VOID(check_may_drop(survey, static_voters));
+//   TRY(const std::string copy, drop_metadata(files, survey, is_controller));
+//
+// The log and the snapshots move into a subfolder of the log's folder. A controller keeps its epoch and its vote, and
+// votes again only when it has fetched a record of that epoch. Nothing outside the log's folder changes, except
+// castellan.acknowledged.
+//
+// The caller holds the directory's lock. Blocks. After an error or a crash, a second run completes the work.
+
+#pragma once
+
+#include "metadata/quorum/survey.h"
+
+namespace castellan::quorum {
+
+// Fails for the only voter, which has nobody to fetch from.
+Result<void> check_may_drop(const Survey& survey, const raft::VoterSet& static_voters);
+
+// Returns the folder that has the files now.
+Result<std::string> drop_metadata(io::FileSystem& files, const Survey& survey, bool is_controller);
+
+}  // namespace castellan::quorum

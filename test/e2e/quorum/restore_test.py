@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""All nodes are restored from copies that were taken at different moments of a running cluster."""
+
+import shutil
+import signal
+import sys
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from lib.cluster import Cluster, Writer  # noqa: E402
+from lib.node import Node, wait_until  # noqa: E402
+from lib.quorum import committed_offset, offline_command  # noqa: E402
+from lib.static_quorum import static_quorum  # noqa: E402
+
+IDLE_INTERVAL = {"metadata.max.idle.interval.ms": "50"}
+
+
+def wait_for_no_ops(node):
+    end = committed_offset(node) + 6
+    wait_until(lambda: committed_offset(node) >= end, 30, "the idle quorum writes")
+
+
+def take_snapshot(node):
+    wait_for_no_ops(node)
+    node.pause()
+    shutil.copytree(node.data, node.folder / "backup")
+    node.process.send_signal(signal.SIGCONT)
+
+
+def copy_file_by_file(node):
+    """The metadata log is copied first, as in alphabetical order."""
+    backup = node.folder / "backup"
+    shutil.copytree(node.data / "__cluster_metadata-0", backup / "__cluster_metadata-0")
+    wait_for_no_ops(node)
+    shutil.copytree(node.data, backup, ignore=shutil.ignore_patterns("__cluster_metadata-0"), dirs_exist_ok=True)
+
+
+def restore(nodes):
+    for node in nodes:
+        node.pause()
+    for node in nodes:
+        node.kill()
+        shutil.rmtree(node.data)
+        (node.folder / "backup").rename(node.data)
+
+
+def start_together(nodes):
+    for node in nodes:
+        node.start(wait=False)
+    for node in nodes:
+        node.wait_ready()
+
+
+def partition_files(node):
+    return {path: path.read_bytes() for path in node.data.glob("orders-0/*")}
+
+
+class Restore(unittest.TestCase):
+    def start_cluster(self, **properties):
+        self.cluster = self.enterContext(Cluster(properties={**IDLE_INTERVAL, **properties}))
+        self.cluster.create("orders")
+        self.writer = Writer(self.cluster, "orders", pause=0.01).start()
+        self.writer.stop()
+        self.cluster.wait_all_in_sync()
+        return self.cluster.nodes
+
+    def assert_serves_with_all_records(self):
+        self.cluster.wait_all_in_sync()
+        self.writer.check()
+        self.cluster.create("after-the-restore")
+
+    def test_the_node_with_the_last_copy_gives_up_its_no_ops_and_the_snapshots_among_them(self):
+        *earlier, last = nodes = self.start_cluster(**{"metadata.log.max.record.bytes.between.snapshots": "200"})
+        for node in nodes:
+            take_snapshot(node)
+        restore(nodes)
+        start_together(earlier)
+        last.start()
+        self.assertIn("gives up offsets", last.log_text())
+        self.assert_serves_with_all_records()
+
+    def test_a_lost_topic_is_listed_and_one_command_drops_only_the_metadata(self):
+        *earlier, last = nodes = self.start_cluster()
+        for node in earlier:
+            take_snapshot(node)
+        self.cluster.create("between")
+        take_snapshot(last)
+        self.assertIn("cannot lock", offline_command(last, "drop-metadata", "--yes").stderr)
+        restore(nodes)
+        start_together(earlier)
+        last.start(wait=False)
+        self.assertEqual(last.process.wait(30), 1, last.log_tail())
+        self.assertRegex(last.log_tail(5), "TopicRecord between .*castellan quorum drop-metadata --config FILE --yes")
+
+        partition, log = partition_files(last), (last.metadata_log / f"{0:020}.log").read_bytes()
+        self.assertEqual(offline_command(last, "drop-metadata").returncode, 1)
+        self.assertEqual(offline_command(last, "drop-metadata", "--dry-run").returncode, 0)
+        self.assertEqual(offline_command(last, "drop-metadata", "--yes").returncode, 0)
+        self.assertEqual([path.read_bytes() for path in last.metadata_log.glob("dropped-*/*.log")], [log])
+        self.assertEqual(partition_files(last), partition)
+        last.start()
+        self.assert_serves_with_all_records()
+        self.assertEqual(len(list(last.data.glob("between-0*-stray"))), 1)
+        earlier[0].kill()
+        self.cluster.ask(lambda connection: connection.create_topic("with-its-vote") == 0)
+
+    def test_static_controllers_and_their_broker_start_together(self):
+        with static_quorum(properties=IDLE_INTERVAL) as quorum:
+            quorum.broker.create_topic("orders")
+            for node in quorum.nodes():
+                take_snapshot(node)
+            restore(quorum.nodes())
+            start_together(quorum.nodes())
+            self.assertIn("gives up offsets", quorum.broker.log_text())
+            quorum.wait_caught_up(*quorum.controllers)
+            self.assertIn("orders", quorum.topics())
+
+    def test_copies_of_running_nodes_start(self):
+        nodes = self.start_cluster()
+        for node in nodes:
+            copy_file_by_file(node)
+        restore(nodes)
+        start_together(nodes)
+        self.assert_serves_with_all_records()
+
+    def test_the_copy_of_a_single_node_needs_a_command_only_if_it_lacks_a_change(self):
+        with Node(properties=IDLE_INTERVAL) as node:
+            node.create_topic("orders")
+            copy_file_by_file(node)
+            restore([node])
+            node.start()
+
+            old_log = shutil.copytree(node.data / "__cluster_metadata-0", node.folder / "old-log")
+            node.create_topic("later")
+            node.kill()
+            shutil.rmtree(node.data / "__cluster_metadata-0")
+            old_log.rename(node.data / "__cluster_metadata-0")
+            node.start(wait=False)
+            self.assertEqual(node.process.wait(30), 1)
+            self.assertIn("remove that file", node.log_tail(3))
+            self.assertIn("the only voter", offline_command(node, "drop-metadata", "--yes").stderr)
+            (node.data / "castellan.acknowledged").unlink()
+            with node.start().connect() as connection:
+                self.assertEqual(set(connection.metadata(None)[1]), {"orders"})
+
+
+if __name__ == "__main__":
+    unittest.main()
