@@ -41,6 +41,13 @@ struct Cachestat {
   uint64_t recently_evicted = 0;
 };
 
+// Reads far beyond the end of the file, so that it starts no read-ahead.
+bool supports_reads_without_waiting(int fd) {
+  uint8_t byte = 0;
+  const iovec to{&byte, 1};
+  return ::preadv2(fd, &to, 1, off_t{1} << 62, RWF_NOWAIT) >= 0;
+}
+
 // Nothing when the kernel does not know.
 std::optional<bool> ask_cachestat(int fd, uint64_t position, uint64_t length) {
   static std::atomic<bool> there{true};
@@ -51,6 +58,9 @@ std::optional<bool> ask_cachestat(int fd, uint64_t position, uint64_t length) {
     there.store(false, std::memory_order_relaxed);
     return std::nullopt;
   }
+  // On overlayfs, ZFS and others the data is not in the page cache of this file, so its count is always zero. They do
+  // not support RWF_NOWAIT either. A file system that cannot tell counts as cached.
+  if (found.cached == 0 && found.evicted == 0 && !supports_reads_without_waiting(fd)) return true;
   static const auto page_bytes = static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));  // up to 64 KiB on ARM
   const uint64_t pages = (position + length - 1) / page_bytes - position / page_bytes + 1;
   return found.cached >= pages;

@@ -46,6 +46,13 @@ TEST_F(ColdReads, what_was_just_written_is_in_memory) {
   EXPECT_TRUE(is_cached(*file_, size - 1, 1));
 }
 
+// Like a file of overlayfs, this one has no pages of its own, and opening it needs no mount.
+TEST_F(ColdReads, a_file_whose_file_system_cannot_tell_counts_as_cached) {
+  const auto file = files_->open("/proc/self/cmdline", io::OpenMode::read_only);
+  ASSERT_TRUE(file) << file.error().message;
+  EXPECT_TRUE(is_cached(**file, 0, 1));
+}
+
 TEST_F(ColdReads, what_is_cold_is_not_waited_for_until_it_is_warm) {
   if (!make_cold(2 << 20, 8000)) GTEST_SKIP() << "this file system keeps everything in memory";
   Bytes read(8000);
