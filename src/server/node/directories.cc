@@ -11,6 +11,7 @@
 #include "log/directory/directory.h"
 #include "log/directory/meta_properties.h"
 #include "server/node/lost_identity.h"
+#include "server/node/metadata_location.h"
 
 namespace castellan::node {
 
@@ -36,7 +37,7 @@ Result<void> check_named_once(const std::vector<std::string>& paths) {
   for (const auto& path : paths) {
     const auto plain = (std::filesystem::path(path) / "").lexically_normal().string();
     const auto [first, is_new] = seen.emplace(plain, path);
-    if (!is_new) return fail(ErrorCode::INVALID_CONFIG, "log.dirs and metadata.log.dir name one directory twice: {} and {}", first->second, path);
+    if (!is_new) return fail(ErrorCode::INVALID_CONFIG, "log.dirs and metadata.log.dir name one directory twice: {} and {}. Remove one of them", first->second, path);
   }
   return {};
 }
@@ -46,17 +47,18 @@ Result<void> check_belongs(const Seen& seen, const config::ServerConfig& config,
   auto& cluster_id = known.cluster_id;
   const auto file = io::join(seen.path, log::meta_properties_name);
   if (properties.node_id && *properties.node_id != config.node_id.value) {
-    return fail(ErrorCode::INVALID_CONFIG, "{} belongs to node {}, but node.id is {}", file, *properties.node_id, config.node_id);
+    return fail(ErrorCode::INVALID_CONFIG, "{0} belongs to node {1}, but node.id is {2}. Set node.id={1}, or give this node its own directory", file, *properties.node_id, config.node_id);
   }
   if (!properties.cluster_id) return fail(ErrorCode::INVALID_CONFIG, "{} has no cluster.id; format the directory with kafka-storage", file);
   if (cluster_id.empty()) {
     cluster_id = *properties.cluster_id;
   } else if (cluster_id != *properties.cluster_id) {
-    return fail(ErrorCode::INVALID_CONFIG, "{} belongs to cluster {}, another directory of this node to cluster {}", file, *properties.cluster_id, cluster_id);
+    return fail(ErrorCode::INVALID_CONFIG, "{} belongs to cluster {}, another directory of this node to cluster {}. Remove the other cluster's directory from the configuration, or mount the right disk",
+                file, *properties.cluster_id, cluster_id);
   }
   if (!properties.directory_id) return {};
   if (properties.directory_id->is_reserved()) {
-    return fail(ErrorCode::INVALID_CONFIG, "{} has directory.id {}, which is reserved: it names no directory", file, *properties.directory_id);
+    return fail(ErrorCode::INVALID_CONFIG, "{} has directory.id {}, which is reserved: it names no directory. Restore that line", file, *properties.directory_id);
   }
   const auto [first, is_new] = known.directories.emplace(*properties.directory_id, seen.path);
   if (!is_new) {
@@ -90,7 +92,11 @@ Result<ClaimedDirectories> claim_directories(io::FileSystem& files, io::Entropy&
   std::vector<Seen> usable;
   Identities known;
   TRY_VOID(check_named_once(config.all_directories()));
-  // All locks first: a node that is refused has read and written nothing.
+  // These come before any advice to format a directory.
+  for (const auto& found : {find_misplaced_metadata_log(files, config), find_zookeeper_directory(files, config)}) {
+    if (found) return fail(ErrorCode::INVALID_CONFIG, "{}. {}", found->problem, found->remedy);
+  }
+  // All locks first: a node that is refused has written nothing.
   for (const auto& path : config.all_directories()) {
     const bool metadata = path == config.metadata_log_dir;
     auto lock = log::lock_directory(files, path);

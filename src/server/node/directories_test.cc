@@ -159,5 +159,51 @@ TEST_F(DirectoriesTest, a_data_directory_that_cannot_be_used_is_noted_the_metada
   EXPECT_FALSE(claim("/bad,/a").has_value());
 }
 
+class MetadataLocation : public DirectoriesTest {
+ protected:
+  void SetUp() override {
+    format("/a");
+    format("/b");
+  }
+  void write(const std::string& directory, const std::string& name) {
+    ASSERT_TRUE(files_.make_directories(directory + "/__cluster_metadata-0"));
+    ASSERT_TRUE(files_.replace_file(directory + "/__cluster_metadata-0/" + name, as_bytes("content")));
+  }
+  void expect_refusal(const std::string& log_dirs, std::initializer_list<std::string_view> parts) {
+    const auto claimed = claim(log_dirs);
+    ASSERT_FALSE(claimed.has_value());
+    for (const auto part : parts) EXPECT_TRUE(claimed.error().message.contains(part)) << claimed.error().message;
+    EXPECT_FALSE(files_.exists("/a/.lock"));
+  }
+
+  const std::string segment_ = "00000000000000000000.log";
+  const std::string bootstrap_ = "00000000000000000000-0000000000.checkpoint";
+};
+
+TEST_F(MetadataLocation, another_order_of_log_dirs_is_refused) {
+  write("/a", segment_);
+  expect_refusal("/b,/a", {"/a/__cluster_metadata-0", "is /b (the first entry of log.dirs)", "metadata.log.dir=/a."});
+  expect_refusal("/missing,/a", {"metadata.log.dir=/a."});
+  EXPECT_TRUE(claim("/a,/b").has_value());
+}
+
+TEST_F(MetadataLocation, only_a_folder_without_records_is_named_for_removal) {
+  write("/a", "00000000000000000042-0000000001.checkpoint");
+  write("/b", bootstrap_);
+  expect_refusal("/b,/a", {"metadata.log.dir=/a,", "rm -r /b/__cluster_metadata-0"});
+  expect_refusal("/a,/b", {"rm -r /b/__cluster_metadata-0"});
+  write("/b", segment_);
+  expect_refusal("/a,/b", {"/a/__cluster_metadata-0 has records too"});
+  EXPECT_FALSE(claim("/a,/b").error().message.contains("rm -r"));
+}
+
+TEST_F(MetadataLocation, the_directory_of_a_zookeeper_broker_is_named_unless_it_was_migrated) {
+  const std::string properties = "version=0\nbroker.id=1\ncluster.id=c\ndirectory.id=3Db5QLSqSZieL3rJBUUegA\n";
+  ASSERT_TRUE(files_.replace_file("/a/meta.properties", as_bytes(properties)));
+  expect_refusal("/a", {"uses ZooKeeper", "Apache Kafka 3.9"});
+  write("/a", segment_);
+  EXPECT_TRUE(claim("/a").has_value());
+}
+
 }  // namespace directories_test
 }  // namespace castellan::node

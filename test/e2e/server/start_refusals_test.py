@@ -12,7 +12,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import wire  # noqa: E402
-from lib.node import Node, wait_until  # noqa: E402
+from lib.node import CLUSTER_ID, Node, wait_until  # noqa: E402
 from lib.paths import ROOT, castellan_binary, skip, system_under_test  # noqa: E402
 
 
@@ -112,6 +112,40 @@ class Refusals(unittest.TestCase):
         node.format()
         (node.data / "meta.properties").write_text("")
         self.assert_refused(node, node.data / "meta.properties")
+
+    def test_the_remedy_of_each_refused_directory_works(self):
+        node = self.node()
+        node.create_topic("kept")
+        node.produce("kept", 0, wire.record_batch([(b"k", b"v")]))
+        node.stop()
+        identity, added = node.data / "meta.properties", node.folder / "added"
+        lines = identity.read_text()
+
+        def assert_serves():
+            with node.start().connect() as connection:
+                self.assertEqual(len(connection.read_all("kept", 0)), 1)
+            node.stop()
+
+        identity.unlink()
+        said = self.assert_refused(node, "Do not format it")
+        given = re.findall(r"(?:version|node\.id|directory\.id)=[\w-]+", said)
+        identity.write_text("\n".join([*given, f"cluster.id={CLUSTER_ID}"]))
+        assert_serves()
+
+        identity.write_text(re.sub(r"directory\.id=.*", "", lines))
+        self.assert_refused(node, "write the line directory.id=ID again")
+        identity.write_text(lines)
+        node.properties["node.id"] = "2"
+        self.assert_refused(node, "belongs to node 1")
+        node.properties.update({"node.id": "1", "log.dirs": f"{node.data},{added}"})
+        self.assert_refused(node, "--ignore-formatted")
+        added.mkdir()
+        for other, words in ((lines, "one is a copy"), (lines.replace(CLUSTER_ID, "other"), "cluster other")):
+            (added / "meta.properties").write_text(other)
+            self.assert_refused(node, words)
+        (added / "meta.properties").unlink()
+        subprocess.run([*node.format_command(), "--ignore-formatted"], check=True, capture_output=True)
+        assert_serves()
 
     # -- ports
 
