@@ -112,6 +112,30 @@ TEST_F(Folders, another_programs_folder_is_not_taken_for_a_new_partition) {
   ASSERT_TRUE(partition->offline());
   EXPECT_NE(partition->offline_reason().find("/data/t-0 is in its way"), std::string::npos)
       << partition->offline_reason();
+  ASSERT_TRUE(disk_->rename("/data/t-0", "/elsewhere"));
+  restart_after_kill();
+  put({"a"});
+}
+
+TEST_F(Folders, a_partition_in_two_new_directories_is_offline_until_one_copy_is_moved_away) {
+  begin();
+  test_->create_topic("t", 1);
+  put({"a"});
+  const auto entries = *disk_->list("/data/t-0");
+  uint64_t id = 0x2222;
+  for (const std::string directory : {"/one", "/two"}) {
+    for (const auto& entry : entries)
+      write(*disk_, directory + "/t-0/" + entry.name, as_text(*disk_->read_file("/data/t-0/" + entry.name)));
+    const log::MetaProperties properties{.cluster_id = "cluster", .node_id = 1, .directory_id = Uuid{++id, 1}};
+    ASSERT_TRUE(log::write_meta_properties(*disk_, directory, properties, {}));
+  }
+  settings_["log.dirs"] = "/one,/two";
+  restart_after_kill();
+  const std::string reason = test_->broker->partitions().find("t", 0).partition->offline_reason();
+  EXPECT_TRUE(reason.contains("in /one and in /two")) << reason;
+  ASSERT_TRUE(disk_->rename("/two/t-0", "/elsewhere"));
+  restart_after_kill();
+  EXPECT_EQ(from(0), (Values{"a"}));
 }
 
 TEST_F(Folders, offsets_are_not_given_out_again_when_the_files_of_a_log_are_gone) {

@@ -209,12 +209,17 @@ class Damage(unittest.TestCase):
         self.fill()
         self.down(kill=False)
         path = self.victim / "partition.metadata"
-        path.write_text(path.read_text().splitlines()[0] + "\ntopic_id: AAAAAAAAAAAAAAAAAAAAzg\n")
+        original = path.read_text()
+        path.write_text(original.splitlines()[0] + "\ntopic_id: AAAAAAAAAAAAAAAAAAAAzg\n")
         self.up()
         self.assert_whole("other")
         found, error = self.read("victim")
         self.assertNotEqual((found, error), ([], 0), "never an empty partition in silence")
         self.assertIn("victim-0", self.said())
+        self.down(kill=False)
+        path.write_text(original)
+        self.up()
+        self.assert_whole("victim")
 
     def test_lost_partition_folder_is_offline_and_not_empty(self):
         self.fill()

@@ -54,9 +54,14 @@ class LogManager {
     std::string refusal;  // why the partition must stay offline, if it must
     // The folder's entries, if it is the only one and has the right topic id. They spare the open many file operations.
     std::vector<io::DirectoryEntry> listing;
+    bool was_stray = false;  // The folder may lack records that the replica had.
   };
   // `assigned` is what the metadata says. The result is empty if no online directory has a folder.
   Result<Placement> find_folder(const Partition& partition, DirectoryId assigned);
+  // Returns `found`, unless that is no folder or one that never had records, no other replica is known to have the
+  // records, and a stray has the partition's topic id. That stray then becomes the folder, or the refusal names it.
+  // Only at the start (log_manager_strays.cc).
+  Placement take_back_stray(const Partition& partition, const image::Partition& metadata, Placement found);
   // For a new folder. `old`: the partition was in the metadata before this process started.
   Placement choose_directory(const Partition& partition, DirectoryId assigned, bool old);
   // For a replica that this broker does not have yet. It is not kept over a restart.
@@ -102,6 +107,8 @@ class LogManager {
   // An operator may have moved the folder to `directory`. Its checkpoint entries then follow it.
   void carry_entries_over(const Partition& partition, Directory& directory);
   void set_aside(Directory& directory, const log::TopicPartition& name, const std::string& why);
+  // Sets aside the unused folder in `unused`, if that is not null, and renames the stray.
+  Result<Directory*> restore_stray(const Partition& partition, const std::string& stray, Directory* unused);
   // The folder becomes a stray that has only its truncated committed records.
   Result<void> reduce_to_kept_records(const Partition& partition, Directory& directory, int64_t bytes);
   Result<void> remove_folder(const Partition& partition, Directory& directory, int64_t bytes);

@@ -60,7 +60,8 @@ Result<LogManager::Placement> LogManager::find_folder(const Partition& partition
       if (log::is_empty_folder(context_.files, folder)) {
         found.push_back(directory.get());
       } else {
-        refusal = fmt::format("{} is in its way, which is no partition's folder; move it elsewhere", folder);
+        refusal = fmt::format(
+            "{} is in its way, which is no partition's folder; move it elsewhere, and restart this broker", folder);
       }
       continue;
     }
@@ -69,7 +70,8 @@ Result<LogManager::Placement> LogManager::find_folder(const Partition& partition
     const bool other = topic_id && *topic_id && **topic_id != partition.id().topic;
     if (other && directory->state->made(partition.id().topic, partition.index())) {
       refusal = fmt::format(
-          "{} says that it belongs to topic id {}, the metadata says {}; move the folder away or correct its {}",
+          "{} says that it belongs to topic id {}, the metadata says {}; move the folder away or correct its {}, and "
+          "restart this broker",
           folder, **topic_id, partition.id().topic, log::partition_metadata_name);
     } else if (other) {  // it belongs to an earlier topic with this name
       set_aside(*directory, name, fmt::format("belongs to topic id {}, which is gone", **topic_id));
@@ -84,16 +86,18 @@ Result<LogManager::Placement> LogManager::find_folder(const Partition& partition
   TRY_VOID(drop_incomplete_copies(partition, assigned, found));
   if (found.empty()) {
     return Placement{.refusal =
-                         "a log directory is offline, and the online ones have only the incomplete copy of a move"};
+                         "a log directory is offline, and the online ones have only the incomplete copy of a move. "
+                         "Restore that directory, and restart this broker"};
   }
   if (found.size() == 1) return Placement{found.front()};
   // An interrupted move, or a copy that somebody made. Only the metadata knows which one is up to date.
   const auto right = std::ranges::find_if(
       found, [&](const auto* directory) { return directory->id == assigned && !assigned.value.is_zero(); });
   if (right == found.end()) {
-    return Placement{.refusal =
-                         fmt::format("it lies in {} and in {}, and the metadata names neither; move one of them away",
-                                     found[0]->path, found[1]->path)};
+    return Placement{
+        .refusal = fmt::format(
+            "it lies in {} and in {}, and the metadata names neither; move one of them away, and restart this broker",
+            found[0]->path, found[1]->path)};
   }
   for (auto* directory : found) {
     if (directory == *right) continue;
@@ -110,7 +114,9 @@ LogManager::Placement LogManager::choose_directory(const Partition& partition, D
   // records. The assignment alone is not enough, since it is reported a while after the folder was made.
   const bool some_away = std::ranges::any_of(directories_.all(), [](const auto& one) { return !one->online(); });
   if (!directory && some_away && (old || !anywhere)) {
-    return {.refusal = "no online log directory has it, and a log directory is offline"};
+    return {.refusal =
+                "no online log directory has it, and a log directory is offline. Restore or replace that disk, and "
+                "restart this broker"};
   }
   if (directory && !directory->online())
     return {.refusal = fmt::format("log directory {} is offline", directory->path)};

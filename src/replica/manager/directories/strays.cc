@@ -32,6 +32,28 @@ void Strays::add(const LogDirectories::Directory& directory, const log::TopicPar
   unexamined_.push_back(path);
 }
 
+std::vector<std::string> Strays::find(const log::TopicPartition& name, TopicId topic) const {
+  std::vector<std::string> paths;
+  if (strays_.empty()) return paths;
+  const std::string folder = log::folder_name(name, log::FolderKind::stray);
+  for (const auto& directory : directories_.all()) {
+    if (!directory->online()) continue;
+    const std::string prefix = io::join(directory->path, folder.substr(0, folder.rfind('.') + 1));
+    for (auto at = strays_.lower_bound(prefix); at != strays_.end() && at->first.starts_with(prefix); ++at) {
+      const bool has_id = log::read_partition_metadata(context_.files, at->first).value_or(std::nullopt) == topic;
+      if (has_id && at->second.name.partition == name.partition) paths.push_back(at->first);
+    }
+  }
+  return paths;
+}
+
+Result<void> Strays::take_back(const std::string& path, const std::string& live_path) {
+  TRY_VOID(context_.files.remove(io::join(path, kept_stray_file)));
+  TRY_VOID(kept_.rename_folder(path, live_path));
+  strays_.erase(path);
+  return {};
+}
+
 // While a partition has no leader, this folder may be what is left of it.
 bool Strays::may_be_deleted(const TopicIdPartition& id) const {
   const auto* metadata = context_.image().topics.partition({id.topic, id.index});
@@ -42,6 +64,7 @@ void Strays::examine() {
   std::map<std::string, TopicIdPartition> ids;
   std::set<TopicIdPartition> candidates;
   for (const std::string& path : std::exchange(unexamined_, {})) {
+    if (!strays_.contains(path)) continue;  // It was taken back.
     const auto topic = log::read_partition_metadata(context_.files, path).value_or(std::nullopt);
     const TopicIdPartition id{topic.value_or(TopicId{}), strays_.at(path).name.partition};
     strays_.at(path).topic = id.topic;
@@ -66,7 +89,7 @@ void Strays::on_examined(const std::string& path, bool is_deleted) {
       logging::server.warn("{}", mark.error().message);
     return logging::server.warn(
         "{} is kept, because no metadata record shows that it was deleted, or because it may have records that an "
-        "unclean election has lost. Remove it if it is not needed",
+        "unclean election has lost. It may be their only copy: see doc/operations/runbooks/stray-replicas.md",
         path);
   }
   Stray& stray = strays_.at(path);

@@ -3,7 +3,7 @@
 
 // Folders of partitions that this broker does not have. Each is renamed to NAME.<id>-stray. It is removed after
 // log.segment.delete.delay.ms if the metadata log shows that its replica was deleted (deleted_replicas.h). Any other
-// stray is kept for the operator, also at later starts.
+// stray is kept for the operator, also at later starts, unless its replica returns (LogManager::take_back_stray).
 //
 // Owner: LogManager. Reactor 0.
 
@@ -27,6 +27,10 @@ class Strays {
   void set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& why);
   // A folder that has the suffix already.
   void add(const LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& path);
+  // Returns the paths of the strays that have this name and topic id, in the online directories.
+  std::vector<std::string> find(const log::TopicPartition& name, TopicId topic) const;
+  // Gives a stray the name of a live folder in its directory. The caller syncs that directory.
+  Result<void> take_back(const std::string& path, const std::string& live_path);
   // Looks for the deletion of those that are new since the last call. The image must be current.
   void examine();
   // Those whose removal is decided do not wait any longer.

@@ -89,6 +89,7 @@ Result<void> LogOpener::open(Partition& partition, LogManager::Placement found, 
   if (is_relied_on(context_.node_id, metadata)) {
     // A running broker does not register again, so a replica that has lost records must resign.
     if (has_started()) partition.reopening()->expected_end = options.recovery_point;
+    eligible_in_error_ |= found.was_stray;
     // Somebody has copied the folder here. After a resignation, the controller cannot see the change of directory.
     eligible_in_error_ |= metadata.directory_of(context_.node_id) == directory_lost && !options.had_records &&
                           !directory.state->recovery_points.contains(partition.topic_partition());
@@ -154,6 +155,7 @@ Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Pa
   if (auto reason = why_not_served(partition)) return refused(std::move(*reason));
   const auto assigned = metadata.directory_of(context_.node_id);
   TRY(auto found, logs_.find_folder(partition, assigned));
+  if (!has_started()) found = logs_.take_back_stray(partition, metadata, std::move(found));
   if (found.directory) return open(partition, std::move(found), metadata);
   if (!found.refusal.empty()) return refused(found.refusal);
   const auto eligibility = eligibility_of(context_.node_id, metadata);

@@ -66,6 +66,10 @@ Result<void> read_loss_mark(const Context& context, Partition& partition, const 
   return {};
 }
 
+Result<void> create_loss_mark(io::FileSystem& files, const std::string& folder) {
+  return create_or_remove_mark(files, io::join(folder, lost_records_mark), true);
+}
+
 void store_lost_end(Context& context, Partition& partition) {
   const log::Log& log = *partition.log();
   mark_folder(context, partition, Replica::Folder::shortened);

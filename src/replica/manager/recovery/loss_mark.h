@@ -31,6 +31,9 @@ Result<std::optional<std::string>> read_mark(const Context& context, const std::
 Result<void> read_loss_mark(const Context& context, Partition& partition, const std::string& folder,
                             std::span<const io::DirectoryEntry> listing);
 
+// Marks a folder that is not open yet. An existing mark keeps its content. The caller syncs the folder.
+Result<void> create_loss_mark(io::FileSystem& files, const std::string& folder);
+
 // The partition has a log. A failure is only logged, because the replica must serve in order to catch up.
 // This one writes the mark of the replica's present state, if that state has one.
 void write_loss_mark(Context& context, Partition& partition);

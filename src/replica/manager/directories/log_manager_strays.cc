@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A stray whose replica returns. A start with the wrong metadata log sets every folder aside. When the right log is
+// back, an empty replica in the place of such a folder would hide its records, and give out their offsets again.
+
+#include "common/logging/logger.h"
+#include "log/directory/partition_folder.h"
+#include "log/segment.h"
+#include "replica/manager/context.h"
+#include "replica/manager/directories/log_manager.h"
+#include "replica/manager/partitions/eligibility_of.h"
+#include "replica/manager/recovery/loss_mark.h"
+
+namespace castellan::store {
+
+namespace {
+
+// Returns nothing for a folder without segments, such as one that has only truncated records.
+Result<std::optional<int64_t>> last_segment_in(const io::FileSystem& files, const std::string& folder) {
+  TRY(const auto entries, files.list(folder));
+  std::optional<int64_t> last;
+  for (const auto& entry : entries) {
+    const auto base = log::parse_segment_file_name(entry.name);
+    if (base && entry.name == log::segment_file_name(*base, log::log_suffix)) last = base;
+  }
+  return last;
+}
+
+// Returns true if the folder cannot be read.
+bool may_have_had_records(io::FileSystem& files, const std::string& folder) {
+  const auto last = last_segment_in(files, folder);
+  return !last || (*last && !log::has_never_had_records(files, folder).value_or(false));
+}
+
+}  // namespace
+
+LogManager::Placement LogManager::take_back_stray(const Partition& partition, const image::Partition& metadata,
+                                                  Placement found) {
+  const auto name = partition.topic_partition();
+  std::vector<std::string> strays = strays_.find(name, partition.id().topic);
+  // A follower would truncate what an unclean election has lost, and that is why such a stray is kept.
+  if (strays.empty() || !found.refusal.empty() || eligibility_of(context_.node_id, metadata).others_have_records())
+    return found;
+  auto& files = context_.files;
+  if (found.directory && may_have_had_records(files, found.directory->state->folder_path(name))) return found;
+  // The folder may be in a directory that is offline.
+  if (!found.directory && !choose_directory(partition, metadata.directory_of(context_.node_id), true).directory)
+    return found;
+  const bool needs_records = found.directory != nullptr || strays.size() > 1;
+  std::erase_if(strays, [&](const std::string& path) {
+    return needs_records ? !may_have_had_records(files, path) : !last_segment_in(files, path).value_or(0);
+  });
+  if (strays.empty()) return found;
+
+  if (strays.size() > 1) {
+    return {.refusal = fmt::format("it has no records, but the strays {} have its topic id. Move all but one of them "
+                                   "out of the log directories, and restart this broker",
+                                   fmt::join(strays, " and "))};
+  }
+  // The journal shows a later folder. Where other replicas exist, the controller compares the logs instead.
+  const auto had_later_folder = [&](const auto& one) {
+    return one->online() && one->state->made(partition.id().topic, partition.index());
+  };
+  if (metadata.replicas().size() == 1 && std::ranges::any_of(directories_.all(), had_later_folder)) {
+    return {.refusal = fmt::format(
+                "its records are lost. The stray {0} has its topic id, but may be an older copy. To continue with it, "
+                "stop this broker and run: mv -T {0} {1}",
+                strays.front(), io::join(io::parent(strays.front()), log::folder_name(name)))};
+  }
+  const auto directory = restore_stray(partition, strays.front(), found.directory);
+  if (directory) return {.directory = *directory, .was_stray = true};
+  return {.refusal = fmt::format("the stray {} has its records, but cannot be taken back: {}. Correct that, and "
+                                 "restart this broker",
+                                 strays.front(), directory.error().message)};
+}
+
+Result<LogManager::Directory*> LogManager::restore_stray(const Partition& partition, const std::string& stray,
+                                                         Directory* unused) {
+  auto& files = context_.files;
+  const auto name = partition.topic_partition();
+  const auto has_stray = [&](const auto& one) { return io::join(one->path, io::base_name(stray)) == stray; };
+  Directory& directory = **std::ranges::find_if(directories_.all(), has_stray);
+  // The directory's clean shutdown says nothing about this folder, and its checkpoint entries are gone.
+  TRY(const auto last_segment, last_segment_in(files, stray));
+  const std::string rescan = log::segment_file_name(last_segment.value_or(0), log::rescan_suffix);
+  TRY_VOID(files.open(io::join(stray, rescan), io::OpenMode::create));
+  TRY_VOID(create_loss_mark(files, stray));
+  TRY_VOID(files.sync_directory(stray));
+  if (unused != nullptr) {
+    set_aside(*unused, name, fmt::format("has no records, and {} takes its place", stray));
+    if (const auto path = unused->state->folder_path(name); files.exists(path))
+      return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} is in its way", path);
+  }
+  const std::string live = directory.state->folder_path(name);
+  TRY_VOID(strays_.take_back(stray, live));
+  renamed_in_.insert(directory.path);
+  logging::server.warn("{} has the topic id of a replica of this broker, and is {} again", stray, live);
+  return &directory;
+}
+
+}  // namespace castellan::store
