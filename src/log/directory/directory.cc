@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/parse_number.h"
+#include "log/directory/partition_folder.h"
 #include "log/directory/partition_metadata.h"
 
 namespace castellan::log {
@@ -36,6 +37,20 @@ Result<std::optional<CleanShutdown>> read_clean_shutdown(const io::FileSystem& f
   const auto json = nlohmann::json::parse(as_text(*bytes), nullptr, false);
   if (json.is_object() && json.contains("brokerEpoch") && json["brokerEpoch"].is_number_integer()) result.broker_epoch = json["brokerEpoch"].get<int64_t>();
   return result;
+}
+
+Result<void> forget_partitions_if_emptied(io::FileSystem& files, const std::string& directory) {
+  TRY(const auto entries, files.list(directory));
+  const auto is_partition = [&](const io::DirectoryEntry& entry) {
+    const auto folder = parse_folder_name(entry.name);
+    if (!folder || folder->kind == FolderKind::deleted || folder->partition.topic == metadata_topic_name) return false;
+    // A link to a disk that is not mounted cannot be read, and counts too.
+    return is_partition_folder(files, io::join(directory, entry.name));
+  };
+  if (std::ranges::any_of(entries, is_partition)) return {};
+  if (!has_entry(entries, clean_shutdown_name) && !has_entry(entries, made_name)) return {};
+  for (const auto name : {clean_shutdown_name, made_name}) TRY_VOID(files.remove(io::join(directory, name)));
+  return files.sync_directory(directory);
 }
 
 Result<std::unique_ptr<LogDirectory>> LogDirectory::open(io::FileSystem& files, std::string path) {

@@ -35,6 +35,10 @@ struct CleanShutdown {
 };
 Result<std::optional<CleanShutdown>> read_clean_shutdown(const io::FileSystem& files, const std::string& directory);
 
+// Removes the clean shutdown marker and the journal of folders, unless the directory has a partition folder.
+// The shell's wildcard in `rm -rf` leaves these hidden files, which describe partitions that are gone.
+Result<void> forget_partitions_if_emptied(io::FileSystem& files, const std::string& directory);
+
 class LogDirectory {
  public:
   // `path` exists. Reads everything below but no partition.

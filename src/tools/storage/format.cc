@@ -6,6 +6,7 @@
 #include <ostream>
 
 #include "tools/storage/scram.h"
+#include "log/directory/directory.h"
 #include "log/directory/meta_properties.h"
 #include "log/metadata_snapshot.h"
 #include "protocol/record/builder.h"
@@ -193,6 +194,7 @@ std::string describe_directory(const FormatRequest& request, const std::string& 
 
 Result<void> write_directory(const FormatRequest& request, const std::string& directory, const Bootstrap& bootstrap, Writes& writes, Environment& environment) {
   TRY_VOID(writes.make_directories(directory));
+  TRY_VOID(log::forget_partitions_if_emptied(environment.files, directory));
   log::MetaProperties properties;
   properties.cluster_id = request.cluster_id;
   properties.node_id = request.node_id.value;

@@ -100,6 +100,28 @@ class Storage : public testing::Test {
 
 #define EXPECT_SAYS(stream, words) EXPECT_NE(stream.str().find(words), std::string::npos) << stream.str()
 
+TEST_F(Storage, hidden_files_are_removed_only_from_a_directory_without_partitions) {
+  write(files, "/conf/server.properties", combined("/d/emptied,/d/used,/d/strays,/d/formatted"));
+  const std::vector<std::string> directories{"/d/emptied", "/d/used", "/d/strays", "/d/formatted"};
+  ASSERT_EQ(format(), 0) << err.str();
+  for (const std::string& directory : directories) {
+    write(files, directory + "/.castellan_partitions", "+ 3Db5QLSqSZieL3rJBUUegA 0\n");
+    write(files, directory + "/.kafka_cleanshutdown", "");
+    if (directory != "/d/formatted") {
+      ASSERT_TRUE(files.remove(directory + "/meta.properties"));
+    }
+  }
+  ASSERT_TRUE(files.remove_all("/d/emptied/__cluster_metadata-0"));
+  write(files, "/d/emptied/postgres-15/PG_VERSION", "15");
+  write(files, "/d/used/t-0/00000000000000000000.log", "");
+  write(files, "/d/strays/t-0.1234-stray/00000000000000000000.log", "");
+  ASSERT_EQ(format({"-s", "--ignore-formatted"}), 0) << err.str();
+  for (const std::string& directory : directories) {
+    for (const char* name : {"/.castellan_partitions", "/.kafka_cleanshutdown"})
+      EXPECT_EQ(files.exists(directory + name), directory != "/d/emptied") << directory << name;
+  }
+}
+
 TEST_F(Storage, a_standalone_controller_gets_identity_features_and_one_voter) {
   ASSERT_EQ(format(), 0) << err.str();
   EXPECT_EQ(meta("/d/a").cluster_id, "cluster");
