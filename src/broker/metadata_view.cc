@@ -16,11 +16,12 @@ MetadataView MetadataView::of(Processor& processor, std::string_view listener) {
   return {processor.image(), listener, lacks_lease ? &broker : nullptr};
 }
 
-std::vector<const image::BrokerRegistration*> MetadataView::alive_brokers() const {
+std::vector<const image::BrokerRegistration*> MetadataView::listed_brokers(NodeId self) const {
   std::vector<const image::BrokerRegistration*> brokers;
   for (const auto& [id, broker] : image.cluster.brokers) {
     if (!broker.fenced && broker.endpoint(listener)) brokers.push_back(&broker);
   }
+  if (brokers.empty() && endpoint(self)) brokers.push_back(image.cluster.broker(self));
   return brokers;
 }
 
@@ -37,7 +38,7 @@ bool MetadataView::alive(NodeId id) const {
 NodeId MetadataView::leader(const image::Topic& topic, int32_t index, const image::Partition& partition) const {
   if (!without_lease || partition.leader() != without_lease->node_id()) return partition.leader();
   const Partition* led = without_lease->partitions().hosted({topic.id, index});
-  return led && without_lease->lease().is_isolated(*led, without_lease->now()) ? no_node : partition.leader();
+  return led && without_lease->lease().expects_successor(*led, without_lease->now()) ? no_node : partition.leader();
 }
 
 std::vector<int32_t> MetadataView::offline_replicas(const image::Partition& partition) const {

@@ -25,11 +25,13 @@ struct MetadataView {
   // Of the processor's image. Only reactor 0 can find isolated partitions, so the others must check the lease first.
   static MetadataView of(Processor& processor, std::string_view listener);
 
-  // Unfenced brokers that have the client's listener, by id.
-  std::vector<const image::BrokerRegistration*> alive_brokers() const;
+  // Returns the unfenced brokers that have the client's listener, by id. If there are none, it returns `self`, because
+  // librdkafka closes all its connections after an empty list, and does not bootstrap again. The result is empty only
+  // if `self` is not registered with that listener. The handler then closes the connection.
+  std::vector<const image::BrokerRegistration*> listed_brokers(NodeId self) const;
   const image::Endpoint* endpoint(NodeId broker) const;
   bool alive(NodeId broker) const;
-  // The image's leader, but no_node for a partition that is isolated on this broker (broker/membership/lease.h).
+  // The image's leader, but no_node where this broker has probably been replaced (Lease::expects_successor).
   NodeId leader(const image::Topic& topic, int32_t index, const image::Partition& partition) const;
   // Replicas that cannot serve this client: their broker is away or fenced, lacks the listener, or lost their directory.
   std::vector<int32_t> offline_replicas(const image::Partition& partition) const;
@@ -48,6 +50,9 @@ void name_leaders(const MetadataView& view, const std::vector<NodeId>& leaders, 
     to.rack = view.image.cluster.broker(leader)->rack;
   }
 }
+
+// Why a connection is closed when MetadataView::listed_brokers is empty.
+inline constexpr std::string_view no_broker_to_list = "the metadata has no broker with this connection's listener";
 
 std::vector<int32_t> to_numbers(std::span<const NodeId> nodes);
 

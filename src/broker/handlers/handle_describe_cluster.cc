@@ -22,10 +22,11 @@ void handle_describe_cluster(Processor& processor, RequestPtr request, wire::Des
     return reply(*request, response);
   }
   const MetadataView view{processor.image(), request->listener()};
-  const auto alive = view.alive_brokers();
+  const auto listed = view.listed_brokers(processor.context().node_id);
+  if (listed.empty()) return request->close(std::string(no_broker_to_list));
   for (const auto& [id, registration] : view.image.cluster.brokers) {
     const auto* endpoint = registration.endpoint(view.listener);
-    if (!endpoint || (registration.fenced && !body.include_fenced_brokers)) continue;
+    if (!endpoint || (registration.fenced && !body.include_fenced_brokers && id != listed.front()->id)) continue;
     auto& described = response.brokers.emplace_back();
     described.broker_id = id.value;
     described.host = endpoint->host;
@@ -34,7 +35,7 @@ void handle_describe_cluster(Processor& processor, RequestPtr request, wire::Des
     described.is_fenced = request->version() >= 2 && registration.fenced;
   }
   response.cluster_id = processor.broker().options().cluster_id;
-  response.controller_id = alive.empty() ? -1 : alive[processor.context().prng.below(alive.size())]->id.value;
+  response.controller_id = listed[processor.context().prng.below(listed.size())]->id.value;
   if (body.include_cluster_authorized_operations) response.cluster_authorized_operations = processor.rights(*request).authorized_operations(Resource::cluster());
   reply(*request, response);
 }

@@ -96,14 +96,14 @@ class MetadataListing final : public ListingOf<wire::MetadataResponse, &wire::Me
     const int16_t version = request().version();
     if (!body_.topics || (version == 0 && body_.topics->empty())) next_of_all_ = image_->topics.ids.begin();
     if (body_.topics) by_id_ = std::ranges::any_of(*body_.topics, [](const auto& topic) { return !topic.topic_id.is_zero(); });
-    const auto brokers = view_.alive_brokers();
+    const auto brokers = view_.listed_brokers(processor.context().node_id);
     for (const auto* alive : brokers) {
       const auto* endpoint = alive->endpoint(view_.listener);
       response.brokers.push_back({.node_id = alive->id.value, .host = endpoint->host, .port = endpoint->port, .rack = alive->rack});
     }
     response.cluster_id = processor.broker().options().cluster_id;
     // Any broker does: it passes controller requests on, so clients spread.
-    response.controller_id = brokers.empty() ? -1 : brokers[processor.context().prng.below(brokers.size())]->id.value;
+    response.controller_id = brokers[processor.context().prng.below(brokers.size())]->id.value;
     if (version >= 8 && version <= 10 && body_.include_cluster_authorized_operations) {
       response.cluster_authorized_operations = rights().authorized_operations(Resource::cluster());
     }
@@ -189,6 +189,9 @@ void handle_metadata(Processor& processor, RequestPtr request, wire::MetadataReq
   }
   if (!processor.is_reactor_0() && (!processor.lease_is_held() || may_create_topic(processor, *request, body))) {
     return handle_on_reactor_0(processor, std::move(request), std::move(body), handle_metadata);
+  }
+  if (MetadataView{processor.image(), request->listener()}.listed_brokers(processor.context().node_id).empty()) {
+    return request->close(std::string(no_broker_to_list));
   }
   Listing::start(std::make_shared<MetadataListing>(processor, std::move(request), std::move(body)));
 }

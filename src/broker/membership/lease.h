@@ -6,8 +6,8 @@
 //
 // While the lease is held, nothing is restricted. Without it (no controller responds, the heartbeat connection broke,
 // the process was paused, the metadata is outdated), a record is acknowledged when every electable replica has fetched
-// past it. A partition of which such a replica has stopped fetching is isolated: it accepts no records, and Metadata
-// names no leader for it.
+// past it. A partition of which such a replica has stopped fetching is isolated: it accepts no records. Its
+// committed records stay readable.
 //
 //   if (lease.is_isolated(partition, now)) ...refuse...
 //   if (lease.covers(partition, end_offset, appended_at, now)) ...acknowledge...  else watch(lease.waiting)
@@ -46,6 +46,12 @@ class Lease {
   }
   bool is_isolated(const store::Partition& partition, Now now) {
     return !is_held(now) && is_isolated_without_lease(partition, now);
+  }
+  // Returns whether Metadata should name no leader. A controller responds, so an election is possible, but this
+  // broker's metadata is behind, and a follower has left. Without a controller, consumers must still find the committed
+  // records.
+  bool expects_successor(const store::Partition& partition, Now now) {
+    return term_.is_running(now) && is_isolated(partition, now);
   }
   const Published<partition::LeaseTerm>& published() const { return published_; }
   // Requests that wait while there is no lease. They are checked regularly, and when the lease returns.

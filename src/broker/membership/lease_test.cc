@@ -31,6 +31,7 @@ class LeaseTest : public testing::Test {
     for (; time > 0ms; time -= 50ms) cluster_.pass(50ms);
   }
   bool held() { return cluster_.at(1).lease().is_held(cluster_.at(1).now()); }
+  bool isolated() { return cluster_.at(1).lease().is_isolated(cluster_.partition(1, "t"), cluster_.at(1).now()); }
   // Long enough for the lease to end and for followers that do not fetch to be missed.
   void silence_controller() {
     cluster_.controller(1).silent = true;
@@ -112,7 +113,7 @@ TEST_F(LeaseTest, a_leader_that_is_cut_off_with_one_follower_refuses_records_and
   EXPECT_EQ(error(send("t", -1)), ErrorCode::NOT_LEADER_OR_FOLLOWER);
   EXPECT_TRUE(send("t", 0)->closed);
   EXPECT_EQ(cluster_.values(1, "t").size(), 1U);
-  EXPECT_EQ(leader_in_metadata("t"), -1);
+  EXPECT_EQ(leader_in_metadata("t"), 1);
   const auto fetched = cluster_.call<wire::FetchResponse>(1, fetch("t", 0, 0), 12);
   EXPECT_GT(fetched.responses.at(0).partitions.at(0).records.size(), 0U);
   cluster_.reconnect(3);
@@ -172,9 +173,9 @@ TEST_F(LeaseTest, a_follower_whose_fetches_wait_longer_than_the_leaders_has_not_
   cluster_.cut_off(2);
   fetch_as(2, 5000);
   run(5s);
-  EXPECT_EQ(leader_in_metadata("t"), 1);
+  EXPECT_FALSE(isolated());
   run(2s);
-  EXPECT_EQ(leader_in_metadata("t"), -1);
+  EXPECT_TRUE(isolated());
 }
 
 TEST_F(LeaseTest, a_long_fetch_counts_only_for_its_follower_and_until_its_next_one) {
@@ -184,7 +185,7 @@ TEST_F(LeaseTest, a_long_fetch_counts_only_for_its_follower_and_until_its_next_o
   fetch_as(3, 30'000);
   fetch_as(77, 30'000);
   run(2s);
-  EXPECT_EQ(leader_in_metadata("t"), -1);
+  EXPECT_TRUE(isolated());
 }
 
 TEST_F(LeaseTest, it_ends_when_heartbeats_continue_and_metadata_does_not) {
@@ -197,6 +198,8 @@ TEST_F(LeaseTest, it_ends_when_heartbeats_continue_and_metadata_does_not) {
   run(2s);
   EXPECT_EQ(error(send("t", 1)), ErrorCode::NOT_LEADER_OR_FOLLOWER);
   EXPECT_EQ(error(send("alone", 1)), ErrorCode::NONE);
+  EXPECT_EQ(leader_in_metadata("t"), -1) << "a controller responds, so the followers may have another leader";
+  EXPECT_EQ(leader_in_metadata("alone"), 1);
   cluster_.release_metadata(1);
   EXPECT_TRUE(held());
   EXPECT_EQ(requests(wire::AllocateProducerIdsRequest::info().key), 0);

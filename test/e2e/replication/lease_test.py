@@ -76,8 +76,8 @@ class Lease(unittest.TestCase):
         self.wait_for_log("has no lease")
         self.assertEqual(produce(self.leader), 0)
         self.follower.pause()
-        wait_until(lambda: error_and_leader(self.leader) == (LEADER_NOT_AVAILABLE, -1), 30, "Metadata names no leader")
         self.assertEqual(produce(self.leader), NOT_LEADER_OR_FOLLOWER)
+        self.assertEqual(error_and_leader(self.leader), (0, 101), "consumers still find the leader")
         with self.leader.connect() as connection:
             self.assertEqual(len(connection.read_all("t", 0)), 2)
         self.controller.process.send_signal(signal.SIGCONT)
@@ -115,6 +115,7 @@ class Lease(unittest.TestCase):
         wait_until(lambda: elect_preferred(102), 30, "the follower leads")
         self.wait_for_log("its metadata is outdated")
         self.assertEqual(produce(self.leader), NOT_LEADER_OR_FOLLOWER)
+        self.assertEqual(error_and_leader(self.leader), (LEADER_NOT_AVAILABLE, -1))
         (self.leader.folder / "hang").unlink()
         self.wait_for_log("holds its lease again")
 
