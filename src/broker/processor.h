@@ -66,8 +66,10 @@ class Processor {
   // At Loop::wake_at, or earlier.
   void tick();
 
-  // It has its own rate, so that a client cannot crowd out the lines about disks.
-  Complaints refused_batch_lines{1};
+  // Each error has its own rate, so that one kind of refusal crowds out neither another nor the lines about disks.
+  std::map<ErrorCode, Complaints> refused_batch_lines;
+  // Each consumer that waits at a gap causes the same line several times a second.
+  Repeats gap_lines;
 
  private:
   void run_timer(MonotonicTime due_by);

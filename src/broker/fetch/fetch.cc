@@ -97,7 +97,7 @@ bool can_read(const Partition& partition, const FetchTarget& target, const Fetch
 
 bool must_wait_at_gap(Processor& processor, const Partition& partition, int64_t offset, const log::FetchData& data, bool read_committed) {
   const auto may_read = store::check_gap_consuming(partition, processor.image().cluster, processor.context().node_id, offset, data, read_committed);
-  if (!may_read) processor.context().lines.complain(may_read.error().message);
+  if (!may_read && processor.gap_lines.is_news(processor.now().monotonic, may_read.error().message)) processor.context().lines.complain(may_read.error().message);
   return !may_read;
 }
 

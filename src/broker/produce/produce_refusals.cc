@@ -21,7 +21,9 @@ void log_refusal(Processor& processor, const Request& request, const ProducedBat
   if (!partition) return;
   const auto& reason =
       response.record_errors.empty() ? response.error_message : response.record_errors[0].batch_index_error_message;
-  const std::string line = processor.refused_batch_lines.admit(
+  constexpr int lines_per_second = 1;
+  Complaints& lines = processor.refused_batch_lines.try_emplace(error, lines_per_second).first->second;
+  const std::string line = lines.admit(
       processor.now().monotonic,
       fmt::format("a batch for {}-{} from client {} at {} is refused with {}: {}", partition.topic(), response.index,
                   config::log_word(std::optional<std::string_view>(request.start().client_id).value_or("")),

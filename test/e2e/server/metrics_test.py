@@ -69,6 +69,15 @@ class OneNode(MetricsCase):
         found = wait_until(lambda: re.findall(line, self.node.log_text()), 30, self.node.log_tail)
         self.assertLess(len(found), most)
 
+    def test_one_kind_of_refusal_does_not_keep_another_out_of_the_log(self):
+        self.node.create_topic("compacted", cleanup_policy="compact")
+        self.node.create_topic("recent", message_timestamp_before_max_ms=1000)
+        without_key = wire.record_batch([(None, b"value")], timestamp=1)
+        for topic, error in (("compacted", 87), ("recent", 32)):
+            self.assertEqual(self.client.produce(topic, 0, without_key)[0], error)
+        for text in ("is refused with INVALID_RECORD", "is refused with INVALID_TIMESTAMP"):
+            wait_until(lambda text=text: text in self.node.log_text(), 10, self.node.log_tail)
+
     def test_traffic_and_failures_are_counted_by_topic_and_in_total(self):
         self.node.create_topic("a", 2)
         self.assertEqual(self.client.create_topic("b", configs={"max.message.bytes": "100"}), 0)
