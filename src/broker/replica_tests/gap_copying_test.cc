@@ -232,6 +232,59 @@ TEST(GapCopying, a_consumer_waits_only_while_another_replica_may_have_the_offset
   }
 }
 
+struct RemovedPrefix : LoneLeader {
+  RemovedPrefix() : LoneLeader({1, 2}) {}
+
+  void remove_offsets_0_to_3(int32_t broker) {
+    restart(broker, [&] {
+      for (const int64_t base : {0, 2}) TestBroker::must(disk(broker).remove(segment(base)));
+    });
+    grants = true;
+  }
+  // Leaves 5 % free, which is many times the size of the log.
+  void nearly_fill(int32_t broker) {
+    constexpr uint64_t capacity = 2 << 20;
+    disk(broker).set_capacity(capacity);
+    const uint64_t usable = disk(broker).disk_space("/data")->usable_bytes;
+    TestBroker::must(disk(broker).replace_file("/data/filler", Bytes(usable - (capacity / 20))));
+  }
+};
+
+TEST(GapCopying, a_removed_prefix_makes_no_other_replica_delete_its_copy) {
+  RemovedPrefix cluster;
+  cluster.remove_offsets_0_to_3(1);
+  cluster.run();
+  const auto refused = store::check_gap_consuming(cluster.partition(1, "t"), cluster.image.cluster, NodeId{1}, 0,
+                                                  {.segment_base_offset = 4}, false);
+  ASSERT_FALSE(refused);
+  EXPECT_TRUE(refused.error().message.contains(R"("offset": 4}]}' > offsets.json && kafka-delete-records.sh)"));
+  cluster.reconnect(2);
+  cluster.expect_in_sync_without({});
+}
+
+TEST(GapCopying, a_removed_prefix_is_copied_again_only_when_that_leaves_space) {
+  RemovedPrefix cluster;
+  cluster.nearly_fill(2);
+  cluster.remove_offsets_0_to_3(2);
+  cluster.reconnect(2);
+  cluster.run();
+  EXPECT_EQ(cluster.values(2, "t").size(), 6U);
+  EXPECT_EQ(cluster.values(1, "t").size(), 10U);
+  TestBroker::must(cluster.disk(2).remove("/data/filler"));
+  cluster.run_for(std::chrono::seconds(64));
+  cluster.expect_in_sync_without({});
+}
+
+TEST(GapCopying, a_prefix_that_was_removed_from_all_full_disks_is_accepted) {
+  RemovedPrefix cluster;
+  for (const int32_t broker : {1, 2}) {
+    cluster.nearly_fill(broker);
+    cluster.remove_offsets_0_to_3(broker);
+  }
+  cluster.reconnect(2);
+  cluster.expect_in_sync_without({"00", "01", "02", "03"});
+}
+
 TEST(GapCopying, a_read_committed_consumer_waits_before_a_lost_abort_marker) {
   LoneLeader cluster({1, 2});
   store::ReplicaManager& partitions = cluster.at(1).partitions();

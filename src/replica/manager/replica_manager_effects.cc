@@ -8,6 +8,7 @@
 #include "replica/manager/context.h"
 #include "replica/manager/maintenance/write_group.h"
 #include "replica/manager/partitions/sendable.h"
+#include "replica/manager/recovery/deletable_prefix.h"
 #include "replica/manager/replica_manager.h"
 #include "replica/manager/tiered_log_start.h"
 
@@ -162,6 +163,7 @@ void ReplicaManager::note_damage(Partition& partition) {
   const size_t noted = std::exchange(partition.repairs().damage_noted, found);
   if (found > noted) {
     context_.metrics.damage_found.add(found - noted);
+    warn_of_deletable_prefix(partition);
     partition.repairs().repair_tried.clear();
     partition.repairs().expiries = 0;
     partition.repairs().repairs_postponed = 0;

@@ -3,6 +3,8 @@
 
 #include "replica/manager/recovery/gap_copying.h"
 
+#include "replica/manager/recovery/deletable_prefix.h"
+
 namespace castellan::store {
 
 namespace {
@@ -17,10 +19,13 @@ bool may_have_gap_offsets(const Partition& partition, const image::Cluster& clus
   return !is_given_up && !ends_before && !known.shared_gaps.contains({other, first_passed});
 }
 
-const char* way_past_gap(const image::Partition& metadata, NodeId other) {
-  return image::contains(metadata.isr(), other)
-             ? "If this broker does not resign, restart it"
-             : "If that broker cannot return, unregister it, and reassign the partition without it";
+std::string way_past_gap(const Partition& partition, const log::DamagedRange& gap, NodeId other) {
+  std::string way = image::contains(partition.metadata().isr(), other)
+                        ? "If this broker does not resign, restart it"
+                        : "If that broker cannot return, unregister it, and reassign the partition without it";
+  if (const auto prefix = find_deletable_prefix(partition); prefix && gap.end_offset <= prefix->end_offset)
+    way += ". " + log::delete_records_advice(partition.topic_partition(), prefix->end_offset);
+  return way;
 }
 
 // The markers in the gap may abort transactions that began before it.
@@ -52,7 +57,7 @@ Result<void> check_gap_copying(Partition& partition, const image::Cluster& clust
     if (!may_have_gap_offsets(partition, cluster, other, offset, first_passed)) continue;
     return fail(ErrorCode::CORRUPT_MESSAGE,
                 "{}. Broker {} does not copy past them, because broker {} may have them. {}", missing, follower, other,
-                way_past_gap(metadata, other));
+                way_past_gap(partition, *gap, other));
   }
   // The follower accepts the gap, and this replica can then accept it from that one.
   if (is_repair) known.repair_tried.erase(follower);
@@ -73,8 +78,7 @@ Result<void> check_gap_consuming(const Partition& partition, const image::Cluste
       if (other == self || was_asked || !may_have_gap_offsets(partition, cluster, other, first, first)) continue;
       return fail(ErrorCode::REPLICA_NOT_AVAILABLE,
                   "{}: offsets {} to {} are missing. Consumers wait, because broker {} may have them. {}",
-                  partition.name(), gap.first_offset, gap.end_offset - 1, other,
-                  way_past_gap(partition.metadata(), other));
+                  partition.name(), gap.first_offset, gap.end_offset - 1, other, way_past_gap(partition, gap, other));
     }
   }
   return {};

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What a replica does when its oldest segments are missing, and an operator may have removed them to free space
+// (log/integrity/lost_prefix.h).
+//
+// Any reactor, with the partition locked.
+
+#pragma once
+
+#include "log/integrity/lost_prefix.h"
+#include "replica/manager/partitions/partition.h"
+
+namespace castellan::store {
+
+// Returns the lost prefix of an online partition, if DeleteRecords can delete it.
+std::optional<log::LostPrefix> find_deletable_prefix(const Partition& partition);
+
+// Logs what follows from such a prefix, and the command that deletes it.
+void warn_of_deletable_prefix(const Partition& partition);
+
+// Returns whether such a prefix is the only damage, and its copy would leave the disk as full as the doctor's
+// `disk-space` finding has it: with less than 10 % and less than 10 GiB free.
+bool prefix_would_fill_disk(const Partition& partition, const io::DiskSpace& space);
+
+}  // namespace castellan::store
