@@ -60,6 +60,16 @@ std::unique_ptr<store::DirectoryThreads> directory_threads_of(const Surroundings
   });
 }
 
+// With ELR, the first controller stores its own value as the cluster's default, which overrides each broker's file.
+void warn_if_min_isr_is_shadowed(const config::ServerConfig& file, const config::ServerConfig& effective, const config::ConfigMap& own_dynamic) {
+  constexpr config::IntegerKey key = "min.insync.replicas";
+  const int64_t wanted = file.values.integer(key), actual = effective.values.integer(key);
+  if (actual >= wanted || own_dynamic.contains(key)) return;
+  spdlog::warn("{0}={1} in this broker's file has no effect, because the cluster's dynamic default is {2}. To raise that, run: "
+               "kafka-configs.sh --bootstrap-server HOST:PORT --alter --entity-type brokers --entity-default --add-config {0}={1}",
+               key, wanted, actual);
+}
+
 }  // namespace
 
 Broker::Broker(Surroundings surroundings, Options options)
@@ -243,7 +253,10 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
         if (auto* found = partitions_->find(partition.topic, partition.partition).partition) moves_->begin(*found, directory);
       }
     }
-    if (first || settings_changed) directory_balancer_->on_settings_changed();
+    if (first || settings_changed) {
+      directory_balancer_->on_settings_changed();
+      warn_if_min_isr_is_shadowed(*options_.server, server(), this->image().configs.of_broker(node_id()));
+    }
     on_applied(applied);
   });
 }
