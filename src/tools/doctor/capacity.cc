@@ -99,17 +99,22 @@ void check_min_isr(const Subject& subject, Report& report) {
   const config::ConfigMap& defaults = subject.stored.image.configs.of_cluster();
   const auto stored = defaults.find(key);
   const int64_t wanted = subject.config.values.integer(key);
-  if (stored == defaults.end() || parse_number<int64_t>(stored->second).value_or(wanted) >= wanted) return;
+  if (stored == defaults.end()) return;
+  check_min_isr_default(subject.file, wanted, parse_number<int64_t>(stored->second).value_or(wanted), report);
+}
+
+}  // namespace
+
+void check_min_isr_default(std::string_view file, int64_t wanted, int64_t stored, Report& report) {
+  constexpr std::string_view key = "min.insync.replicas";
+  if (stored >= wanted) return;
   report.warning(
       "shadowed-setting",
-      fmt::format("{}: {}={} has no effect, because the cluster's dynamic default is {}", subject.file, key, wanted,
-                  stored->second),
+      fmt::format("{}: {}={} has no effect, because the cluster's dynamic default is {}", file, key, wanted, stored),
       fmt::format("Run kafka-configs.sh --alter --entity-type brokers --entity-default --add-config {0}={1}. "
                   "First give each topic more than {1} replicas",
                   key, wanted));
 }
-
-}  // namespace
 
 void check_internal_topic(std::string_view topic, size_t replicas, size_t brokers, Report& report) {
   const std::string_view users = topic == "__consumer_offsets"      ? "consumer groups"

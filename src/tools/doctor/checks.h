@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "client/admin/admin.h"
+#include "client/admin/topics.h"
 #include "common/config/server_config.h"
 #include "tools/doctor/report.h"
 #include "tools/doctor/stored_metadata.h"
@@ -73,6 +74,8 @@ void check_file_permissions(const io::FileSystem& files, const std::string& dire
 // Only for root: whether the owner of meta.properties can read the configuration, the TLS stores and the directories.
 void check_inputs_for_owner(const Subject& subject, Report& report);
 void check_directories(Subject& subject, Report& report);
+// The partition folders of a broker, compared with their manifests and with the stored metadata.
+void check_partition_folders(const Subject& subject, Report& report);
 // Replaces the file's broker listeners with those of the stored dynamic settings.
 void apply_dynamic_listeners(Subject& subject, Report& report);
 void check_listeners(Subject& subject, Report& report);
@@ -91,6 +94,8 @@ void check_remote_metadata_settings(client::admin::Admin& admin, Report& report)
 // `replicas` is the fewest that a partition of the topic has.
 void check_internal_topic(std::string_view topic, size_t replicas, size_t brokers, Report& report);
 
+// `file` names the configuration that has min.insync.replicas=`wanted`. `stored` is the cluster's dynamic default.
+void check_min_isr_default(std::string_view file, int64_t wanted, int64_t stored, Report& report);
 // `limited` names the broker or the topic whose `key` allows batches of `batch_bytes`.
 void check_request_size(std::string_view limited, std::string_view key, int64_t batch_bytes, int64_t request_bytes,
                         Report& report);
@@ -100,6 +105,9 @@ void report_lost_quorum(Report& report);
 void check_health(client::admin::Admin& admin, const UnreachableBrokers& unreachable, bool lacks_quorum_leader,
                   Report& report);
 void report_incomplete(std::string_view what, const Error& error, const client::admin::Admin& admin, Report& report);
+// Finds the leaders among `topics` at whose log start consumers wait. A partition that cannot be read is no finding.
+void check_log_starts(client::admin::Admin& admin, const std::vector<const client::admin::Topic*>& topics,
+                      const UnreachableBrokers& unreachable, Report& report);
 // A running cluster of either program, through its brokers or its controllers.
 void check_cluster(const client::ClusterOptions& options, Report& report);
 

@@ -25,6 +25,7 @@ using client::admin::Admin;
 constexpr int8_t source_dynamic_topic = 1;
 constexpr int8_t source_dynamic_broker = 2;
 constexpr int8_t source_dynamic_default = 3;
+constexpr int8_t source_static_broker = 4;
 constexpr int16_t metadata_version_of_kafka_3_7 = 19;
 constexpr int64_t silent_voter_ms = 10'000;
 
@@ -113,6 +114,18 @@ void check_throttles(Admin& admin, const ClusterNotes& notes, Report& report) {
                   notes.topics_with_list.front(), fmt::join(balance::throttle_lists, ",")));
 }
 
+// The finding does not name the broker, so that brokers with the same file share it.
+void check_shadowed_min_isr(const client::admin::Settings& settings, Report& report) {
+  const auto setting = std::ranges::find(settings, "min.insync.replicas", &client::admin::Setting::name);
+  if (setting == settings.end() || setting->config_source != source_dynamic_default) return;
+  for (const auto& synonym : setting->synonyms) {
+    const auto wanted = parse_number<int64_t>(synonym.value.value_or(""));
+    const auto stored = parse_number<int64_t>(setting->value.value_or(""));
+    if (synonym.source == source_static_broker && wanted && stored)
+      check_min_isr_default("A broker's file", *wanted, *stored, report);
+  }
+}
+
 void check_node(Admin& admin, const client::admin::Node& node, ClusterNotes& notes, Report& report) {
   const std::string name = fmt::format("{} {}", admin.options().controllers ? "Controller" : "Broker", node.id);
   const auto versions = versions_of(node.address, admin.options());
@@ -138,6 +151,7 @@ void check_node(Admin& admin, const client::admin::Node& node, ClusterNotes& not
     check_request_size(name, "message.max.bytes", number_of(*described, "message.max.bytes").value_or(0), request_bytes,
                        report);
     notes.request_bytes = std::min(notes.request_bytes, request_bytes);
+    check_shadowed_min_isr(*described, report);
   }
   config::ConfigMap settings;
   for (const auto& setting : *described) {
@@ -172,6 +186,10 @@ void check_topics(Admin& admin, size_t brokers, ClusterNotes& notes, Report& rep
   const auto enables_tiering = [](const client::admin::Setting& setting) {
     return setting.name == "remote.storage.enable" && words::lower_case(setting.value.value_or("")) == "true";
   };
+  const auto allows_deletion = [](const client::admin::Setting& setting) {
+    return setting.name == "cleanup.policy" && setting.value.value_or("").contains("delete");
+  };
+  std::vector<const client::admin::Topic*> deletable;
   std::vector<std::string> tiered;
   StoredTopicSettings stored;
   for (size_t i = 0; i < described.size(); ++i) {
@@ -186,11 +204,14 @@ void check_topics(Admin& admin, size_t brokers, ClusterNotes& notes, Report& rep
                          number_of(*described[i], "max.message.bytes").value_or(0), notes.request_bytes, report);
     }
     if (std::ranges::any_of(*described[i], enables_tiering)) tiered.push_back(topics->names[i]);
+    else if (std::ranges::any_of(*described[i], allows_deletion))
+      deletable.push_back(&topics->by_name.at(topics->names[i]));
     if (std::ranges::any_of(*described[i], is_balancers_throttle))
       notes.balancer_throttles.push_back("topic " + topics->names[i]);
     else if (std::ranges::any_of(*described[i], is_throttle_list)) notes.topics_with_list.push_back(topics->names[i]);
   }
   stored.report_to(report);
+  check_log_starts(admin, deletable, notes.unreachable, report);
   report_tiered_topics(tiered, notes.untiered_brokers, report);
   if (topics->by_name.contains(std::string(catalog::metadata_topic))) check_remote_metadata_settings(admin, report);
 }

@@ -9,6 +9,7 @@
 #include "log/directory/meta_properties.h"
 #include "log/directory/topic_partition.h"
 #include "server/node/lost_identity.h"
+#include "server/node/metadata_location.h"
 #include "tools/doctor/checks.h"
 #include "tools/doctor/compatibility.h"
 
@@ -32,6 +33,10 @@ class DirectoryChecks {
       : subject_(subject), config_(subject.config), files_(subject.environment.files), report_(report) {}
 
   void run() {
+    if (const auto found = node::find_misplaced_metadata_log(files_, config_))
+      report_.error("metadata-location", found->problem, found->remedy);
+    if (const auto found = node::find_zookeeper_directory(files_, config_))
+      return report_.error("zookeeper", found->problem, found->remedy);
     for (const std::string& directory : config_.all_directories()) examine(directory);
     for (const std::string& directory : unformatted_) report_unformatted(directory);
   }
@@ -63,12 +68,8 @@ class DirectoryChecks {
       if (!entry.is_directory) continue;
       const std::string path = io::join(directory, entry.name);
       const auto folder = log::parse_folder_name(entry.name);
-      if (folder && folder->kind == log::FolderKind::stray) {
-        report_.warning("stray-replica", fmt::format("{} belongs to no partition of this broker", path),
-                        "The running broker removes it if the metadata log shows that its replica was deleted. If it "
-                        "stays, remove it when you are sure that its records are not needed");
-      } else if (folder) {
-        ++subject_.partitions;
+      if (folder) {
+        subject_.partitions += folder->kind == log::FolderKind::stray ? 0 : 1;
       } else if (files_.exists(io::join(path, log::meta_properties_name)) &&
                  std::ranges::count(config_.all_directories(), path) == 0) {
         report_.warning("nested-directory",

@@ -4,6 +4,7 @@
 
 import unittest
 
+from lib.doctor import doctor
 from lib.node import Node
 from lib.runbook import Runbook
 from lib.sealed_segments import alarms, append, flip_byte, segment, stored_keys
@@ -37,6 +38,8 @@ class OnlyReplica(unittest.TestCase):
 
     def test_a_segment_is_restored_from_a_backup(self):
         self.node.stop()
+        found = doctor("--offline", self.node.write_properties()).stdout
+        self.assertRegex(found, rf"damaged-log.*{self.segment}")
         self.segment.write_bytes(self.backup)
         for suffix in (".index", ".timeindex"):
             self.segment.with_suffix(suffix).unlink()

@@ -2,6 +2,7 @@
 # Castellan authors
 """`castellan doctor` with peers: it names the cause in broken clusters, and reports nothing in sound set-ups."""
 
+import re
 import shutil
 import socket
 import socketserver
@@ -18,7 +19,7 @@ from lib.doctor import OTHER_CLUSTER_ID, DoctorCase, format_node
 from lib.node import CLUSTER_ID, wait_until
 from lib.paths import castellan_binary
 from lib.ports import free_ports
-from lib.quorum import Broker, Controller
+from lib.quorum import Broker, Controller, Quorum
 from lib.static_quorum import static_quorum
 
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
@@ -127,6 +128,19 @@ class Broken(WithPeers):
         broker = self.joining(node, settings=settings | secure.stores(own, authority))
         self.assert_finds(broker, "error authorization", "This node is User:CN=broker,O=Big Shop")
         self.assert_finds(node, "warning doubtful-setting", "Write User:CN=broker,O=Big Shop")
+
+    def test_min_insync_replicas_is_only_in_the_file_of_a_broker(self):
+        quorum = self.enterContext(Quorum(["castellan"], start=False))
+        broker = quorum.broker
+        broker.properties["min.insync.replicas"] = "2"
+        quorum.start()
+        cluster = ["--bootstrap-server", broker.bootstrap]
+        self.assert_finds(cluster, "warning shadowed-setting", "min.insync.replicas=2", "default is 1")
+        (command,) = re.findall(r"min.insync.replicas=2 .* default is 1\. .* kafka-configs.sh (.*)", broker.log_text())
+        tool("configs", *command.replace("HOST:PORT", broker.bootstrap).split())
+        self.assert_sound(cluster)
+        broker.restart()
+        self.assertEqual(broker.log_text().count("has no effect"), 1)
 
     def test_a_running_node_has_the_same_id(self):
         node = self.node().start()
