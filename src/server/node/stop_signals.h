@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What ends a node: SIGTERM, SIGINT, or the node itself when it cannot go on. Made before any other thread, since threads inherit
-// what is blocked.
+// What ends a node: SIGTERM, SIGINT, SIGHUP, or the node itself when it cannot go on. Made before any other thread, since threads
+// inherit what is blocked.
 
 #pragma once
 
@@ -13,7 +13,7 @@
 
 namespace castellan::node {
 
-// SIGTERM and SIGINT, blocked in every thread and taken in one place. A broken connection is an error, not a signal.
+// The signals are blocked in every thread and taken in one place. A broken connection is an error, not a signal.
 class StopSignals {
  public:
   StopSignals() {
@@ -21,8 +21,12 @@ class StopSignals {
     ::sigaddset(&set_, SIGTERM);
     ::sigaddset(&set_, SIGINT);
     ::sigaddset(&set_, SIGUSR1);  // our own: the node cannot go on
+    struct sigaction hangup {};
+    ::sigaction(SIGHUP, nullptr, &hangup);
+    if (hangup.sa_handler != SIG_IGN) ::sigaddset(&set_, SIGHUP);  // nohup ignores it
     ::pthread_sigmask(SIG_BLOCK, &set_, nullptr);
     ::signal(SIGPIPE, SIG_IGN);
+    ::signal(SIGQUIT, SIG_IGN);  // Operators send it for a JVM's thread dump, and expect the node to keep running.
   }
   void wait() {
     int number = 0;

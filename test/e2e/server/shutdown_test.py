@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""A stopping broker closes its connections before its logs, so no client waits for those."""
+"""Which signals stop a node, and what its clients see meanwhile."""
 
+import signal
 import sys
 import unittest
 from pathlib import Path
@@ -50,6 +51,24 @@ class Shutdown(unittest.TestCase):
         gate.unlink()
         self.assertEqual(node.process.wait(30), 0)
         self.assertTrue((node.data / ".kafka_cleanshutdown").exists())
+
+    def test_sighup_stops_a_node_cleanly(self):
+        node = self.enterContext(Node("castellan", start=False))
+        node.format()
+        node.start(prefix=["env", "--default-signal=HUP"])
+        node.process.send_signal(signal.SIGHUP)
+        self.assertEqual(node.process.wait(30), 0)
+        self.assertTrue((node.data / ".kafka_cleanshutdown").exists())
+
+    def test_sigquit_and_a_sighup_under_nohup_are_ignored(self):
+        node = self.enterContext(Node("castellan", start=False))
+        node.format()
+        node.start(prefix=["env", "--default-signal=QUIT", "nohup"])
+        for number in (signal.SIGQUIT, signal.SIGHUP):
+            node.process.send_signal(number)
+        node.create_topic("t")
+        self.assertNotIn("is stopping", node.log_text())
+        self.assertEqual(node.stop(), 0)
 
 
 if __name__ == "__main__":
