@@ -10,13 +10,20 @@
 
 namespace castellan::net {
 
-Resolver::Resolver(Reactor& reactor, Lookup lookup, size_t max_threads)
-    : reactor_(reactor), lookup_(std::move(lookup)), max_threads_(max_threads) {
+Resolver::Resolver(Reactor& reactor, Lookup lookup, size_t max_threads, std::chrono::milliseconds failure_lifetime)
+    : reactor_(reactor), lookup_(std::move(lookup)), max_threads_(max_threads), failure_lifetime_(failure_lifetime) {
   owner_->resolver = this;
 }
 
 void Resolver::resolve(const std::string& host, Done done) {
   if (owner_->resolver == nullptr) return;
+  const auto now = std::chrono::steady_clock::now();
+  std::erase_if(failures_, [now](const auto& failure) { return failure.second.expires_at <= now; });
+  if (const auto failure = failures_.find(host); failure != failures_.end()) {
+    return reactor_.post([owner = owner_, done = std::move(done), error = failure->second.error] {
+      if (owner->resolver != nullptr) done(unexpected(error));
+    });
+  }
   if (!callbacks_.contains(host)) queued_.push_back(host);
   callbacks_[host].push_back(std::move(done));
   start_queued();
@@ -53,6 +60,7 @@ void Resolver::post_result(const std::shared_ptr<Owner>& owner, const std::strin
 
 void Resolver::finish(const std::string& host, const Addresses& addresses) {
   const auto finished = callbacks_.extract(host);
+  if (!addresses) failures_[host] = {addresses.error(), std::chrono::steady_clock::now() + failure_lifetime_};
   start_queued();
   for (const Done& done : finished.mapped()) done(addresses);
 }

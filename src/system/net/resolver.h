@@ -3,6 +3,7 @@
 
 // Resolves host names for a reactor. Each name gets a thread for the time of its lookup, so a name whose server does
 // not respond delays no other name. Requests for a name that is being resolved share that lookup.
+// A failure is remembered for a moment. Without a quorum the nodes retry quickly, and would flood the name server.
 //
 // Each channel and the connector own a Resolver. Optional lookups therefore cannot use up the quorum's threads.
 //
@@ -10,6 +11,7 @@
 
 #pragma once
 
+#include <chrono>
 #include <deque>
 #include <map>
 #include <mutex>
@@ -25,7 +27,8 @@ class Resolver {
   using Lookup = std::function<Addresses(const std::string& host)>;
   using Done = std::function<void(Addresses)>;
 
-  explicit Resolver(Reactor& reactor, Lookup lookup = io::resolve_host, size_t max_threads = 64);
+  explicit Resolver(Reactor& reactor, Lookup lookup = io::resolve_host, size_t max_threads = 64,
+                    std::chrono::milliseconds failure_lifetime = std::chrono::seconds(1));
   ~Resolver() { close(); }
   Resolver(const Resolver&) = delete;
   Resolver& operator=(const Resolver&) = delete;
@@ -42,6 +45,11 @@ class Resolver {
     Resolver* resolver = nullptr;  // Null after close().
   };
 
+  struct Failure {
+    Error error;
+    std::chrono::steady_clock::time_point expires_at;
+  };
+
   static void post_result(const std::shared_ptr<Owner>& owner, const std::string& host, Addresses addresses);
   void start_queued();
   void finish(const std::string& host, const Addresses& addresses);
@@ -49,9 +57,11 @@ class Resolver {
   Reactor& reactor_;
   Lookup lookup_;
   size_t max_threads_;
+  std::chrono::milliseconds failure_lifetime_;
   std::shared_ptr<Owner> owner_ = std::make_shared<Owner>();
   std::map<std::string, std::vector<Done>> callbacks_;
   std::deque<std::string> queued_;  // The names of callbacks_ that have no thread yet.
+  std::map<std::string, Failure> failures_;
 };
 
 }  // namespace castellan::net

@@ -47,6 +47,29 @@ TEST_F(ResolverTest, a_slow_name_takes_one_thread_and_delays_no_other_name) {
   EXPECT_EQ(*lookups_, 3);
 }
 
+TEST_F(ResolverTest, a_failed_lookup_is_repeated_only_after_its_lifetime) {
+  const auto lookups_of_three_attempts = [](std::chrono::milliseconds lifetime) {
+    const auto count = std::make_shared<std::atomic<int>>(0);
+    const auto failing = [count](const std::string& /*host*/) -> Resolver::Addresses {
+      ++*count;
+      return fail(ErrorCode::NETWORK_EXCEPTION, "no such name");
+    };
+    Reactor reactor;
+    Resolver resolver(reactor, failing, 1, lifetime);
+    int attempts = 0;
+    Resolver::Done again = [&](const Resolver::Addresses& addresses) {
+      EXPECT_EQ(addresses.error().message, "no such name");
+      if (++attempts == 3) reactor.stop();
+      else resolver.resolve("missing", again);
+    };
+    resolver.resolve("missing", again);
+    reactor.run();
+    return count->load();
+  };
+  EXPECT_EQ(lookups_of_three_attempts(std::chrono::hours(1)), 1);
+  EXPECT_EQ(lookups_of_three_attempts(std::chrono::milliseconds(0)), 3);
+}
+
 TEST_F(ResolverTest, its_destruction_does_not_wait_for_a_lookup) {
   Resolver(reactor_, lookup()).resolve("slow", note());
   release_.set_value();
