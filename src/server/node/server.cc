@@ -90,7 +90,7 @@ void Server::start() {
   if (!broker_) {
     spdlog::info("node {} is ready: controller on {}:{}", config_->node_id, config_->controller_listeners.front().host,
                  controller_listeners_.front()->port());
-    log_started(*config_);
+    log_started(*config_, bound_ports_, clock_->wall());
     return;
   }
   reader_ = std::make_unique<quorum::ImageReader>([this] { reactor_.post([this] { on_news(); }); });
@@ -118,7 +118,7 @@ void Server::announce() {
     where += fmt::format("{}{}://{}", where.empty() ? "" : ", ", listener.name, address_text(listener.host, listener.port));
   }
   spdlog::info("node {} is ready to serve on {}", config_->node_id, where);
-  log_started(*config_);
+  log_started(*config_, bound_ports_, clock_->wall());
   broker_serves_ = true;
 }
 

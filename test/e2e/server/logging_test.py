@@ -15,6 +15,7 @@ from lib.cluster import Cluster  # noqa: E402
 from lib.group_members import Member  # noqa: E402
 from lib.messages import ask, send  # noqa: E402
 from lib.node import Node, wait_until  # noqa: E402
+from lib.paths import ROOT  # noqa: E402
 from lib.secure import PASSWORD, PLAIN  # noqa: E402
 
 TOPIC, BROKER, BROKER_LOGGER = 2, 4, 8
@@ -26,6 +27,20 @@ def levels(connection):
     resources = [{"ResourceType": BROKER_LOGGER, "ResourceName": "1", "ConfigurationKeys": None}]
     result = ask(connection, "DescribeConfigs", 4, Resources=resources)["Results"][0]
     return {entry["Name"]: entry["Value"] for entry in result["Configs"]}
+
+
+class StartLines(unittest.TestCase):
+    def test_a_node_logs_each_line_of_the_manual_once_at_every_level(self):
+        node = self.enterContext(Node("castellan", start=False))
+        node.format()
+        node.start(prefix=["env", "KAFKA_LOG4J_ROOT_LOGLEVEL=ERROR"])
+        wait_until(lambda: "Kafka Server started" in node.log_text(), 30, node.log_tail)
+        section = (ROOT / "doc/operations/logging.md").read_text().split("## Lines that scripts wait for")[1]
+        lines = re.findall(r"(?m)^\| `(.*)` \|", section.split("\n## ")[0])
+        self.assertIn("[BrokerServer id=1] Transition from STARTING to STARTED", lines)
+        for line in lines:
+            expected = line.replace("HOST:PORT", node.bootstrap).removesuffix("TIME")
+            self.assertEqual(node.log_text().count(expected), 1, expected)
 
 
 class JsonLog(unittest.TestCase):

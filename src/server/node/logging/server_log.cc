@@ -94,12 +94,20 @@ const security::DecisionLog& authorizer_log() {
   return log;
 }
 
-void log_started(const config::ServerConfig& config) {
+void log_started(const config::ServerConfig& config, const std::map<std::string, uint16_t>& bound_ports, WallTime now) {
   spdlog::logger always(std::string(logging::server.name()), spdlog::default_logger_raw()->sinks().front());
   if (config.is_broker) {
     always.info("[BrokerLifecycleManager id={}] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.",
                 config.node_id);
   }
+  for (const config::Listener& listener : config.listeners) {
+    if (const auto bound = bound_ports.find(listener.name); bound != bound_ports.end()) {
+      always.info("Awaiting socket connections on {}:{}.", listener.host.empty() ? "0.0.0.0" : listener.host,
+                  bound->second);
+    }
+  }
+  if (config.is_broker) always.info("[BrokerServer id={}] Transition from STARTING to STARTED", config.node_id);
+  always.info("Kafka startTimeMs: {}", now.milliseconds);
   always.info("[KafkaRaftServer nodeId={}] Kafka Server started (kafka.server.KafkaRaftServer)", config.node_id);
 }
 

@@ -5,6 +5,7 @@
 
 #pragma once
 
+#include "common/base/time.h"
 #include "common/config/server_config.h"
 #include "common/logging/logger.h"
 #include "metadata/authorizer/decision_log.h"
@@ -20,6 +21,7 @@ std::function<void(logging::Level level, const std::string& line)> printer_for(c
 const security::DecisionLog& authorizer_log();
 
 // Apache Kafka's words for a node that serves, at every level: Testcontainers and scripts wait for them. Any thread.
-void log_started(const config::ServerConfig& config);
+// `bound_ports` has the port of each listener, by name.
+void log_started(const config::ServerConfig& config, const std::map<std::string, uint16_t>& bound_ports, WallTime now);
 
 }  // namespace castellan::node
