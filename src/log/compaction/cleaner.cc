@@ -5,6 +5,7 @@
 
 #include "common/base/check.h"
 #include "common/base/saturating.h"
+#include "log/compaction/large_records.h"
 #include "protocol/record/builder.h"
 #include "protocol/record/control.h"
 #include "protocol/record/old_format.h"
@@ -140,7 +141,7 @@ Result<void> CleanTask::build_map(OffsetMap& map) {
       mapped_bytes_ += batch->size();
       TRY(const bool discards, transactions.discards(*batch, nullptr));
       if (!discards && !batch->is_control()) {
-        record::RecordReader reader(*batch);
+        KeyReader reader(*batch);
         record::Record record;
         for (;;) {
           TRY(const bool more, reader.next(record));
@@ -227,7 +228,7 @@ Result<Bytes> CleanTask::filter(const record::BatchView& batch, const OffsetMap&
   std::vector<bool> kept;
   size_t count = 0;
   bool tombstones = false;
-  record::RecordReader reader(batch);
+  KeyReader reader(batch);
   record::Record record;
   for (;;) {
     TRY(const bool more, reader.next(record));
@@ -237,6 +238,8 @@ Result<Bytes> CleanTask::filter(const record::BatchView& batch, const OffsetMap&
     if (!discard_records) {
       if (batch.is_control() || record.offset > map.latest_offset()) {
         keep = true;
+      } else if (!record.key && record.key_size >= 0) {
+        keep = true;  // Its key is too large to read, so all records of that key stay.
       } else if (!record.key) {
         ++stats_.records_without_key;
       } else {
@@ -266,6 +269,7 @@ Result<Bytes> CleanTask::filter(const record::BatchView& batch, const OffsetMap&
                                .transactional = batch.is_transactional(), .control = batch.is_control()};
   if (batch.timestamp_type() == record::TimestampType::log_append_time) options.log_append_time = batch.max_timestamp();
   options.delete_horizon = set_horizon ? std::optional(saturating_add(now_.milliseconds, config_.delete_retention_ms)) : horizon;
+  if (reader.has_large_record()) return copy_records(batch, kept, options);
   record::BatchBuilder builder(options);
   record::RecordReader again(batch);
   for (size_t i = 0;; ++i) {
