@@ -241,12 +241,12 @@ struct RemovedPrefix : LoneLeader {
     });
     grants = true;
   }
-  // Leaves 5 % free, which is many times the size of the log.
-  void nearly_fill(int32_t broker) {
-    constexpr uint64_t capacity = 2 << 20;
+  static constexpr uint64_t capacity = 2 << 20;
+  // The default is many times the size of the log.
+  void nearly_fill(int32_t broker, uint64_t free_bytes = capacity / 20) {
     disk(broker).set_capacity(capacity);
     const uint64_t usable = disk(broker).disk_space("/data")->usable_bytes;
-    TestBroker::must(disk(broker).replace_file("/data/filler", Bytes(usable - (capacity / 20))));
+    TestBroker::must(disk(broker).replace_file("/data/filler", Bytes(usable - free_bytes)));
   }
 };
 
@@ -273,6 +273,22 @@ TEST(GapCopying, a_removed_prefix_is_copied_again_only_when_that_leaves_space) {
   TestBroker::must(cluster.disk(2).remove("/data/filler"));
   cluster.run_for(std::chrono::seconds(64));
   cluster.expect_in_sync_without({});
+}
+
+TEST(GapCopying, the_removed_prefixes_of_a_directory_need_space_together) {
+  RemovedPrefix cluster;
+  cluster.reconnect(2);
+  cluster.create_topic("large", {1, 2}, {{"internal.segment.bytes", "50000"}});
+  for (int i = 0; i < 2; ++i) ASSERT_EQ(cluster.produce(1, "large", std::string(40'000, 'x')), ErrorCode::NONE);
+  cluster.run();
+  cluster.cut_off(2);
+  cluster.restart(2, [&] { TestBroker::must(cluster.disk(2).remove("/data/large-0/00000000000000000000.log")); });
+  cluster.nearly_fill(2, (RemovedPrefix::capacity / 10) + 20'000);
+  cluster.remove_offsets_0_to_3(2);
+  cluster.reconnect(2);
+  cluster.run();
+  EXPECT_EQ(cluster.values(2, "large").size(), 1U);
+  EXPECT_EQ(cluster.values(2, "t").size(), 6U);
 }
 
 TEST(GapCopying, a_prefix_that_was_removed_from_all_full_disks_is_accepted) {

@@ -25,8 +25,9 @@ constexpr std::chrono::minutes max_tried_lifetime{512};
 std::unexpected<Error> no_space_error(const store::Partition& partition, uint64_t budget) {
   if (const auto prefix = store::find_deletable_prefix(partition)) {
     return fail(ErrorCode::OPERATION_NOT_ATTEMPTED,
-                "a copy of its oldest segments needs {} bytes, which would fill {}. Free more space. {}", prefix->bytes,
-                partition.directory(), log::delete_records_advice(partition.topic_partition(), prefix->end_offset));
+                "a copy of its oldest segments needs {} bytes, and {} is too full for such copies. Free more space. {}",
+                prefix->bytes, partition.directory(),
+                log::delete_records_advice(partition.topic_partition(), prefix->end_offset));
   }
   return fail(ErrorCode::OPERATION_NOT_ATTEMPTED,
               "its copy needs more than the {} bytes that it may use in {}. Free more space, or reassign the replica "
@@ -35,10 +36,10 @@ std::unexpected<Error> no_space_error(const store::Partition& partition, uint64_
 }
 
 // Returns how many bytes a copy may write.
-uint64_t repair_budget(store::Context& context, store::LogDirectories& directories, const store::Partition& partition) {
+uint64_t repair_budget(store::Context& context, store::ReplicaManager& partitions, const store::Partition& partition) {
   // Such a repair still asks the leader, and accepts the gap if the segments were removed there too.
-  const auto space = context.files.disk_space(partition.directory());
-  if (space && store::prefix_would_fill_disk(partition, *space)) return 0;
+  if (store::prefixes_would_fill_disk(context.files, partitions, partition)) return 0;
+  auto& directories = partitions.directories();
   // A copy that fills the disk would have the producers of other partitions refused, so a tenth of the room stays free.
   return directories.room(*directories.by_path(partition.directory())).value_or(UINT64_MAX) / 10 * 9;
 }
@@ -54,7 +55,7 @@ bool Repairs::begin(store::Partition& partition, log::RepairTask::Purpose purpos
   const auto* range = progress.repairable_from(partition.leader(), partition.damage());
   const Now now = context_.now();
   if (stopped_ || !range || now.monotonic < progress.next_repair_at) return false;
-  const uint64_t budget = repair_budget(context_, partitions_.directories(), partition);
+  const uint64_t budget = repair_budget(context_, partitions_, partition);
   const std::string text = range->text();
   auto task = [&]() -> Result<std::unique_ptr<log::RepairTask>> {
     // Each attempt may roll the log and copy as much as fits, so the same budget is tried only rarely.

@@ -4,6 +4,7 @@
 #include "replica/manager/recovery/deletable_prefix.h"
 
 #include "common/logging/logger.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 
@@ -22,10 +23,18 @@ void warn_of_deletable_prefix(const Partition& partition) {
       log::delete_records_advice(partition.topic_partition(), prefix->end_offset));
 }
 
-bool prefix_would_fill_disk(const Partition& partition, const io::DiskSpace& space) {
-  const auto prefix = find_deletable_prefix(partition);
-  if (!prefix || partition.damage().back().end_offset > prefix->end_offset || space.total_bytes == 0) return false;
-  return space.usable_bytes < prefix->bytes + std::min(space.total_bytes / 10, uint64_t{10} << 30);
+bool prefixes_would_fill_disk(const io::FileSystem& files, ReplicaManager& partitions, const Partition& partition) {
+  const auto own = find_deletable_prefix(partition);
+  if (!own || partition.damage().back().end_offset > own->end_offset) return false;
+  const auto space = files.disk_space(partition.directory());
+  if (!space) return false;
+  // Their repairs begin together, and each would count on the same free space.
+  uint64_t needed = std::min(space->total_bytes / 10, uint64_t{10} << 30);
+  for (const Partition* other : partitions.unstalled()) {
+    const auto prefix = other->directory() == partition.directory() ? find_deletable_prefix(*other) : std::nullopt;
+    if (prefix) needed += prefix->bytes;
+  }
+  return space->total_bytes > 0 && space->usable_bytes < needed;
 }
 
 }  // namespace castellan::store
