@@ -41,9 +41,12 @@ Result<void> withhold_vote(io::FileSystem& files, const Survey& survey) {
 
 }  // namespace
 
-Result<void> check_may_drop(const Survey& survey, const raft::VoterSet& static_voters) {
+Result<void> check_may_drop(const Survey& survey, const raft::VoterSet& static_voters, bool knows_others) {
   const raft::VoterSet& voters = survey.voters.empty() ? static_voters : survey.voters;
-  if (voters.size() != 1 || !voters.find(NodeId{survey.meta.node_id.value_or(-1)})) return {};
+  const NodeId self{survey.meta.node_id.value_or(-1)};
+  // The voter set may have been in a snapshot that is lost.
+  const bool has_led_alone = voters.empty() && !knows_others && survey.election && survey.election->leader == self;
+  if (!has_led_alone && (voters.size() != 1 || !voters.find(self))) return {};
   return fail(ErrorCode::INVALID_REQUEST,
               "{}: this node is the only voter, so no other controller has the metadata. Nothing was changed",
               survey.directory);

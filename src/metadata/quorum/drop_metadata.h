@@ -5,7 +5,7 @@
 // changes that the quorum has lost.
 //
 //   TRY(const Survey survey, survey_directory(files, directory));
-//   TRY_VOID(check_may_drop(survey, static_voters));
+//   TRY_VOID(check_may_drop(survey, static_voters, knows_others));
 //   TRY(const std::string copy, drop_metadata(files, survey, is_controller));
 //
 // The log and the snapshots move into a subfolder of the log's folder. A controller keeps its epoch and its vote, and
@@ -20,8 +20,8 @@
 
 namespace castellan::quorum {
 
-// Fails for the only voter, which has nobody to fetch from.
-Result<void> check_may_drop(const Survey& survey, const raft::VoterSet& static_voters);
+// Fails for the only voter, which has nobody to fetch from. `knows_others`: the configuration names other controllers.
+Result<void> check_may_drop(const Survey& survey, const raft::VoterSet& static_voters, bool knows_others);
 
 // Returns the folder that has the files now.
 Result<std::string> drop_metadata(io::FileSystem& files, const Survey& survey, bool is_controller);

@@ -23,6 +23,8 @@ namespace {
 using log::Notice;
 using raft::LogPosition;
 
+constexpr std::string_view drop_advice = ". If other controllers have a leader, run `castellan quorum drop-metadata --config FILE --yes` instead";
+
 log::SnapshotId file_id(raft::SnapshotId id) { return {id.offset.value, id.epoch.value}; }
 raft::SnapshotId core_id(log::SnapshotId id) { return {Offset{id.end_offset}, Epoch{id.epoch}}; }
 
@@ -224,8 +226,8 @@ class Opening {
     const Offset start{log.log_start_offset()};
     if (start > covered) {
       if (!damaged_snapshots_.empty()) return refuse_damaged_snapshot(fmt::format("and the log begins at offset {}", start));
-      return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}: the log begins at offset {}, and there is no snapshot that ends there or later. Bring the .checkpoint files back",
-                  result_.folder, start);
+      return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}: the log begins at offset {}, and there is no snapshot that ends there or later. Bring the .checkpoint files back{}",
+                  result_.folder, start, drop_advice);
     }
     take_summary();
     if (!damaged_snapshots_.empty()) TRY_VOID(put_damaged_snapshots_aside());
@@ -256,8 +258,8 @@ class Opening {
 
   Result<void> refuse_damaged_snapshot(const std::string& why) {
     const DamagedSnapshot& newest = damaged_snapshots_.front();
-    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}: the snapshot is damaged ({}), {}. Bring the file back from a backup or from another controller", newest.path,
-                newest.reason, why);
+    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}: the snapshot is damaged ({}), {}. Bring the file back from a backup or from another controller{}", newest.path,
+                newest.reason, why, drop_advice);
   }
 
   // The log from an older snapshot on says everything that the damaged one did.

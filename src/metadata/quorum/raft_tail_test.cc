@@ -189,7 +189,7 @@ TEST_F(RestoredLeader, changes_are_listed_and_kept_until_the_operator_drops_them
     EXPECT_TRUE(reason.contains("lacks these changes: 2 ClientQuotaRecords from")) << reason;
     EXPECT_TRUE(reason.contains("castellan quorum drop-metadata")) << reason;
   }
-  ASSERT_TRUE(check_may_drop(survey(), {}));
+  ASSERT_TRUE(check_may_drop(survey(), {}, false));
   const std::string copy = drop_metadata(replica_disk, survey(), true).value();
   EXPECT_EQ(files_in(replica_disk, copy).at(segment), before);
   EXPECT_TRUE(survey().lost_acknowledged()) << "it does not vote with an empty log";
@@ -230,13 +230,32 @@ TEST_F(RestoredLeader, a_replica_of_a_much_later_epoch_names_the_cause_and_the_c
   expect_to_join();
 }
 
+TEST_F(RestoredLeader, a_replica_whose_snapshots_are_damaged_or_missing_starts_after_the_command) {
+  start(many_snapshots + "metadata.max.retention.bytes=1\ninternal.metadata.log.segment.bytes=1024\n");
+  ASSERT_TRUE(replica->stop());
+  const auto ids = *log::list_snapshots(replica_disk, replica->folder);
+  for (const bool is_missing : {false, true}) {
+    for (const log::SnapshotId id : ids) {
+      const std::string path = log::snapshot_path(replica->folder, id);
+      ASSERT_TRUE(is_missing ? replica_disk.remove(path) : replica_disk.replace_file(path, as_bytes("damaged")));
+    }
+    const auto started = replica->start();
+    ASSERT_FALSE(started);
+    EXPECT_TRUE(started.error().message.contains("drop-metadata")) << started.error().message;
+  }
+  ASSERT_TRUE(check_may_drop(survey(), {}, false) && drop_metadata(replica_disk, survey(), true));
+  expect_to_join();
+}
+
 TEST(DropMetadata, refuses_the_only_voter) {
   Survey survey;
   survey.meta.node_id = 1;
   const raft::Voter own{.key = {.id = NodeId{1}}};
-  EXPECT_FALSE(check_may_drop(survey, raft::VoterSet({own})));
+  EXPECT_FALSE(check_may_drop(survey, raft::VoterSet({own}), true));
+  survey.election = raft::ElectionState{.epoch = Epoch{3}, .leader = NodeId{1}};
+  EXPECT_FALSE(check_may_drop(survey, {}, false));
   survey.voters = raft::VoterSet({own, {.key = {.id = NodeId{2}}}});
-  EXPECT_TRUE(check_may_drop(survey, raft::VoterSet({own})));
+  EXPECT_TRUE(check_may_drop(survey, raft::VoterSet({own}), true));
 }
 
 }  // namespace raft_tail_test

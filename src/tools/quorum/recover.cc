@@ -106,7 +106,7 @@ Result<std::string> drop_node_metadata(const std::string& config_file, RecoverMo
   TRY(const auto server, read_config(config_file, environment.files));
   TRY(const auto locks, lock_node(server, environment.files));
   TRY(const auto survey, quorum::survey_directory(environment.files, server.metadata_log_dir));
-  TRY_VOID(quorum::check_may_drop(survey, static_voters(server)));
+  TRY_VOID(quorum::check_may_drop(survey, static_voters(server), server.bootstrap_servers.size() > 1));
   const std::string text = fmt::format("The metadata log in {} ends at offset {} in epoch {}.\n"
                                        "Node {} gives up this log and its snapshots, and fetches the leader's at its next start. No partition is changed.\n",
                                        survey.folder, survey.end.offset, survey.end.epoch, server.node_id);
