@@ -26,12 +26,7 @@ Result<Node*> controller_with_longest_log(World& world) {
   raft::LogPosition end;
   for (const auto& node : world.nodes) {
     if (!node->setup().controller) continue;
-    // A simulated node is given its identity; the tools read it.
-    const log::MetaProperties identity{.version = 1,
-                                       .cluster_id = Node::cluster_id,
-                                       .node_id = node->id(),
-                                       .directory_id = node->key().directory.value};
-    TRY_VOID(log::write_meta_properties(node->disk().memory(), Node::directory, identity, node->clock().wall()));
+    TRY_VOID(node->write_identity());
     TRY(const auto survey, quorum::survey_directory(node->disk().memory(), Node::directory));
     if (longest && survey.end <= end) continue;
     longest = node.get();

@@ -8,6 +8,7 @@
 #include "metadata/controller/activation.h"
 #include "metadata/image/metadata_record.h"
 #include "metadata/image/metadata_version.h"
+#include "log/directory/meta_properties.h"
 #include "log/metadata_snapshot.h"
 #include "metadata/raft/control_records.h"
 #include "protocol/record/builder.h"
@@ -244,6 +245,11 @@ Node::Volume Node::mount_empty_volume() {
   Volume before = mount({std::make_unique<Disk>(), directory_of(setup_.id, 1)});
   format_folder();
   return before;
+}
+
+Result<void> Node::write_identity() {
+  const log::MetaProperties identity{.version = 1, .cluster_id = cluster_id, .node_id = id(), .directory_id = directory_id_.value};
+  return log::write_meta_properties(disk_->memory(), directory, identity, clock_.wall());
 }
 
 void Node::wipe_log() {

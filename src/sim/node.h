@@ -61,6 +61,8 @@ class Node final : public Host {
   // Both return the volume that was mounted. The empty one is formatted as on the first day. The node is down.
   Volume mount(Volume volume);
   Volume mount_empty_volume();
+  // Writes meta.properties. A simulated node is given its identity, but the tools read it.
+  Result<void> write_identity();
   // Another address from the next start on. The node is down.
   void move();
   // controller.quorum.bootstrap.servers takes the place of controller.quorum.voters. The node is down.

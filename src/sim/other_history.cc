@@ -4,6 +4,10 @@
 #include "sim/other_history.h"
 
 #include <algorithm>
+#include <set>
+
+#include "metadata/raft/control_records.h"
+#include "protocol/record/reader.h"
 
 namespace castellan::sim {
 namespace {
@@ -13,14 +17,17 @@ constexpr std::string_view one_history = "one history";
 // Checks the broker while it lives.
 class HistoryWatch {
  public:
-  HistoryWatch(World& world, Node& broker)
-      : world_(world), broker_(broker), committed_(broker.core()->committed_position()) {
+  HistoryWatch(World& world, Node& broker) : world_(world), broker_(broker), log_(broker.disk().log()) {
+    for (const LogEntry& entry : log_.entries()) {
+      if (entry.end <= broker.core()->committed_position().offset.value && changes_metadata(entry))
+        changes_end_ = std::max(changes_end_, Offset{entry.end});
+    }
     world_.in_other_history[broker_.id()] = [this](Node&) { look(); };
   }
   ~HistoryWatch() { world_.in_other_history.erase(broker_.id()); }
 
-  // It has followed the other leader when no batch was left to compare. That limit is inherent.
-  bool had_nothing_to_compare() const { return had_nothing_to_compare_; }
+  // It has followed the other leader: that one has all of its changes, or no batch was left to compare.
+  bool has_followed() const { return had_nothing_to_compare_ || continues_same_history_; }
 
  private:
   void look() {
@@ -32,15 +39,21 @@ class HistoryWatch {
   }
 
   void look_at_log(const raft::LogSummary& log) {
-    if (had_nothing_to_compare_) return;
-    if (log.end < committed_.offset) {
-      world_.report.violate(one_history, "node {} truncates to {}, although it knew that {} was committed",
-                            broker_.id(), log.end, committed_);
+    if (has_followed()) return;
+    if (log.end < changes_end_) {
+      world_.report.violate(one_history, "node {} truncates to {}, although it knew of a committed change before {}",
+                            broker_.id(), log.end, changes_end_);
     }
     if (log.end <= end_ && log.start <= end_) {
       end_ = log.end;
       return;
     }
+    const LogEntry* last = log_.at(end_.value - 1);
+    continues_same_history_ = last && std::ranges::any_of(world_.nodes, [&](const auto& node) {
+                                return node->setup().controller && node->core() && node->core()->is_leader() &&
+                                       has_batch(node->disk().log(), *last);
+                              });
+    if (continues_same_history_) return;
     had_nothing_to_compare_ = log.start >= end_ || std::ranges::any_of(world_.nodes, [&](const auto& node) {
                                 return node->core() && node->core()->log().start >= end_ - 1;
                               });
@@ -50,9 +63,11 @@ class HistoryWatch {
 
   World& world_;
   Node& broker_;
-  const raft::LogPosition committed_;
+  const LogMirror log_;  // as it was
+  Offset changes_end_ = broker_.core()->log().start;
   Offset end_ = broker_.core()->log().end;
   bool had_nothing_to_compare_ = false;
+  bool continues_same_history_ = false;
 };
 
 void run_for_a_while(World& world) {
@@ -96,7 +111,7 @@ bool restart_nodes_beside(World& world, Node& broker, bool restarts_controllers)
   }
   world.run_for(std::chrono::milliseconds(2 * world.plan.fetch_timeout_ms));
   if (restarts_controllers) kill_controllers(world);
-  return !watch.had_nothing_to_compare();
+  return !watch.has_followed();
 }
 
 void delete_metadata_of(Node& broker) {
@@ -121,6 +136,28 @@ void wait_for_broker(World& world, Node& broker) {
 }
 
 }  // namespace
+
+bool changes_metadata(const LogEntry& entry) {
+  const record::BatchView batch(*entry.bytes);
+  if (entry.control) {
+    const auto control = raft::decode_control_batch(batch);
+    return !control || control->voters || control->kraft_version;
+  }
+  static const std::set<std::string_view> dispensable{"NoOpRecord",           "RegisterControllerRecord",
+                                                      "RegisterBrokerRecord", "BrokerRegistrationChangeRecord",
+                                                      "FenceBrokerRecord",    "UnfenceBrokerRecord"};
+  record::RecordReader reader(batch);
+  for (record::Record record; reader.next(record).value_or(false);) {
+    const auto decoded = image::decode_metadata_record(record.value.value_or(BytesView()));
+    if (!decoded || !dispensable.contains(image::record_name(*decoded))) return true;
+  }
+  return false;
+}
+
+bool has_batch(const LogMirror& log, const LogEntry& entry) {
+  const LogEntry* found = log.at(entry.base);
+  return found && found->base == entry.base && found->epoch == entry.epoch && found->crc == entry.crc;
+}
 
 Volumes copy_controller_volumes(World& world) {
   Volumes copies;

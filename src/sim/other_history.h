@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// An operator confronts the broker with another history of the metadata. The broker must keep what it knows to be
-// committed, and must not continue it with records of the other history. What goes wrong is a violation in the report.
+// An operator confronts the broker with another history of the metadata. The broker must keep the changes that it
+// knows to be committed, and must not continue them with records of the other history. What goes wrong is a violation
+// in the report.
 
 #pragma once
 
@@ -11,6 +12,11 @@
 namespace castellan::sim {
 
 using Volumes = std::map<int, Node::Volume>;  // by node id
+
+// Returns whether a replica must keep this batch. The list of records is the checkers' own.
+bool changes_metadata(const LogEntry& entry);
+// Returns whether `log` has the same batch.
+bool has_batch(const LogMirror& log, const LogEntry& entry);
 
 Volumes copy_controller_volumes(World& world);
 

@@ -62,6 +62,8 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::failed_sync_ignored:
     case Fault::lost_pages_believed: return quorum.has(Trouble::disk_error) && quorum.fails_single_syncs;
     case Fault::metadata_hole_taken_for_damage: return quorum.has(Trouble::power) && quorum.tears_large_writes;
+    case Fault::own_address_told_late: return quorum.operation == Plan::Operation::roll_addresses;
+    case Fault::no_op_tail_refused: return quorum.operation == Plan::Operation::restore_snapshots;
     case Fault::failed_append_kept: return plan.has(full_disk) && plan.volume_bytes == 0 && plan.index_interval_bytes == 1 && plan.high_rate;
     case Fault::aborted_entry_dropped: return shortage && plan.transactions && plan.ending == Ending::stop;
     case Fault::retention_needs_space: return plan.has(full_disk) && plan.retention_ms >= 0 && plan.segment_bytes <= 2048;

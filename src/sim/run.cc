@@ -11,6 +11,7 @@
 #include "sim/guarded.h"
 #include "sim/level_operator.h"
 #include "sim/lost_majority.h"
+#include "sim/ordinary_operator.h"
 #include "sim/other_history.h"
 #include "sim/replicas/replica_run.h"
 #include "sim/storm.h"
@@ -70,6 +71,7 @@ struct Run {
       compare_images();
     }
     if (world.report.clean() && world.plan.loses_majority && !world.model_trace) lose_the_majority();
+    if (world.report.clean() && !world.model_trace) operate(world, storm, clients);
   }
 
   // What doc/reference/tools/quorum.md tells an operator to do leads to a whole quorum again.

@@ -53,6 +53,8 @@ Plan make_plan(uint64_t seed, Profile profile, Troubles without) {
   if (later.chance(0.25)) plan.start_spread_ms = later.between(1, 5000);
   plan.tears_large_writes = later.chance(0.15);
   plan.fails_single_syncs = later.chance(0.3);
+  if (!plan.loses_majority && later.chance(0.6)) plan.operation = static_cast<Plan::Operation>(later.between(1, 4));
+  if (plan.static_voters && plan.operation == Plan::Operation::roll_addresses) plan.operation = Plan::Operation::restore_snapshots;
   plan.steps = static_cast<int>(profile == Profile::brief ? random.between(4, 14) : random.between(15, 60));
   plan.step_ms = random.between(20, 700);
   plan.requests = static_cast<int>(profile == Profile::brief ? random.between(20, 80) : random.between(100, 500));

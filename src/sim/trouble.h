@@ -77,6 +77,8 @@ struct Plan {
   bool loses_majority = false;                 // in the end, for ever (lost_majority.h)
   enum class WrongVolumes : uint8_t { none, empty, old_copies };
   WrongVolumes wrong_volumes = WrongVolumes::none;  // of the controllers, for a while (other_history.h)
+  enum class Operation : uint8_t { none, restore_snapshots, restore_file_copies, roll_addresses, lose_node };
+  Operation operation = Operation::none;       // in the end (ordinary_operator.h)
   int64_t start_spread_ms = 0;                 // the operator starts the nodes within this time, in any order
   bool tears_large_writes = false;             // the power often fails while several batches are not synced
   bool fails_single_syncs = false;             // a disk error hits one sync of the log, and the disk then works again

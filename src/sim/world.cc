@@ -49,7 +49,7 @@ World::World(uint64_t seed, const Plan& the_plan, Sink sink)
     if (!checked) report.violate("fenced brokers lead nothing", "offset {}: {}", offset, checked.error().message);
   });
   Prng clocks(seed ^ 0xbb67ae8584caa73bull);
-  Node::Setup setup{.static_voters = plan.static_voters, .two_listeners = plan.two_listeners, .aliases = plan.has(Trouble::moves)};
+  Node::Setup setup{.static_voters = plan.static_voters, .two_listeners = plan.two_listeners, .aliases = plan.has(Trouble::moves) || plan.operation == Plan::Operation::roll_addresses};
   for (int id = 1; id <= plan.voters; ++id) setup.voters.push_back(id);
   for (int id = 1; id <= plan.voters + plan.spares; ++id) setup.controllers.push_back(id);
   for (int id = 1; id <= plan.voters + plan.spares + plan.observers; ++id) {
