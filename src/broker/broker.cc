@@ -215,7 +215,8 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
     next_applied_ = std::move(applied);
     return;
   }
-  if (image->last_offset < context_.metadata->last_offset) return applied();
+  // Before its registration, the node may give up a snapshot that the quorum's leader does not have.
+  if (following_ && image->last_offset < context_.metadata->last_offset) return applied();
   applying_ = true;
   const ImagePtr before = std::exchange(context_.metadata, std::move(image));
   const ImagePtr now = context_.metadata;

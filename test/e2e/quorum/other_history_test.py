@@ -3,6 +3,7 @@
 """A broker keeps its metadata when the controllers have another history: after a recovery, or on a wrong volume."""
 
 import shutil
+import signal
 import sys
 import unittest
 from pathlib import Path
@@ -127,6 +128,25 @@ class OtherHistory(unittest.TestCase):
         self.broker.kill()
         self.drop_the_brokers_metadata()
         self.assertEqual(set(self.quorum.topics()), {"old"})
+
+    def test_a_broker_serves_at_once_after_it_has_given_up_a_snapshot_far_beyond_the_leaders_log(self):
+        self.start()
+        self.broker.properties["metadata.log.max.snapshot.interval.ms"] = "100"
+        self.controller.restart(properties={"metadata.max.idle.interval.ms": "2"})
+        self.broker.restart()
+        self.broker.create_topic("last")
+        self.controller.pause()
+        backup = shutil.copytree(self.controller.data, self.controller.folder / "backup")
+        self.controller.process.send_signal(signal.SIGCONT)
+        far = committed_offset(self.controller) + 400
+        wait_until(lambda: committed_offset(self.broker) > far, 60, "the idle quorum writes")
+        self.controller.pause()
+        self.unmount()
+        backup.rename(self.controller.data)
+        self.controller.restart(properties={"metadata.max.idle.interval.ms": "500"})
+        self.broker.start(timeout=30)
+        self.assertIn("gives up offsets", self.broker.log_text())
+        self.assertEqual(set(self.quorum.topics()), {"old", "last"})
 
     def test_the_only_controller_gives_up_damaged_records_only_when_it_is_told_to(self):
         self.start()
