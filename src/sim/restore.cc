@@ -59,6 +59,7 @@ class BackupAndRestore {
   void restart_leader() {
     Node* leader = world_.leader();
     if (!leader) return;
+    has_election_between_copies_ = true;
     leader->kill();
     world_.start_node(*leader);
     world_.run_until([&] { return leader->core() != nullptr; }, std::chrono::seconds(1));
@@ -90,6 +91,7 @@ class BackupAndRestore {
 
   void copy_atomically(Node& node) {
     volumes_.insert_or_assign(node.id(), node.copy_volume());
+    copied_ends_[node.id()] = node.disk().log().end();
     auto& changes = committed_changes_[node.id()];
     changes.clear();
     for (const LogEntry& entry : node.disk().log().entries()) {
@@ -105,6 +107,10 @@ class BackupAndRestore {
   }
 
   void look_at(Node& node) {
+    if (has_election_between_copies_ && node.core()) {
+      const auto is_log_start = [&](const auto& copy) { return copy.second == node.core()->log().start.value; };
+      may_hide_other_history_ |= std::ranges::any_of(copied_ends_, is_log_start);
+    }
     if (node.fatal().empty()) return;
     const std::string reason = node.fatal();
     const bool has_served = node.seen().committed.value >= 0;
@@ -134,8 +140,8 @@ class BackupAndRestore {
       if (!leader || !node->core() || !world_.report.clean()) return;
       const raft::Core& theirs = *leader->core();
       const raft::LogPosition end = node->core()->log().last();
-      const bool is_comparable = theirs.voters().contains(node->key()) && theirs.log().start < end.offset;
-      if (is_comparable || node->core()->epoch() <= theirs.epoch() || end <= theirs.log().last()) continue;
+      const bool is_ahead = node->core()->epoch() > theirs.epoch() && end > theirs.log().last();
+      if (!is_ahead || theirs.voters().contains(node->key())) continue;
       node->kill();
       drop_metadata_of(*node);
       world_.start_node(*node);
@@ -168,7 +174,7 @@ class BackupAndRestore {
     };
     if (theirs.high_watermark.value < 0 || !std::ranges::all_of(world_.nodes, has_joined)) return false;
     for (const auto& node : world_.nodes) {
-      if (!(*node->metadata().image() == *leader->metadata().image()))
+      if (!may_hide_other_history_ && !(*node->metadata().image() == *leader->metadata().image()))
         world_.report.violate(restore_checker, "node {} has other metadata than the leader", node->id());
     }
     return true;
@@ -188,6 +194,10 @@ class BackupAndRestore {
 
   World& world_;
   Volumes volumes_;
+  std::map<int, int64_t> copied_ends_;
+  bool has_election_between_copies_ = false;
+  // An epoch can be led twice, and a log starts exactly where a copy ends. So no batch is left to compare.
+  bool may_hide_other_history_ = false;
   std::map<int, std::vector<LogEntry>> committed_changes_;  // of each copy, until the operator drops them
 };
 

@@ -83,8 +83,8 @@ void RaftLoop::compare_last_batch(CompletedFetch fetch, uint32_t own_crc, const 
     same_history_until_ = now().monotonic + core_config_.fetch_timeout;
     return accept_fetch(std::move(fetch));
   }
-  // A deposed leader may have replaced an uncommitted batch while it read the response.
-  if (response.high_watermark < fetch.at.offset.value) return retry();
+  // A deposed leader may have replaced an uncommitted batch while it read the response, but by one of another epoch.
+  if (theirs->leader_epoch() != fetch.at.epoch.value && response.high_watermark < fetch.at.offset.value) return retry();
   on_other_history({.leader = head.leader,
                     .epoch = head.epoch,
                     .diverges_at = core_->log().epochs.last().transform([](const auto& last) { return last.start; }),

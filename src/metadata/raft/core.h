@@ -200,6 +200,7 @@ class Core {
 
   // later_epoch.cc
   void on_fetch_ahead(const FetchRequest& request);
+  void on_begin_quorum_epoch_response(NodeId from, const ResponseHead& head);
   void stand_after(Epoch epoch);
 
   // looking_around.cc

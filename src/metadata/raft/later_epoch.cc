@@ -8,11 +8,13 @@
 //
 // A request of a later epoch alone moves no leader, as with Apache Kafka (which a pre-vote moves instead, whoever asks).
 //
-// Nor does an observer whose log is ahead of the leader's. Either a later leader exists, or this one has lost its history. Its lower epoch
+// Nor does a replica whose log is ahead of the leader's. Either a later leader exists, or this one has lost its history. Its lower epoch
 // is then what keeps that replica from following it.
 //
-// A voter with such a log must not stay outside: it would win the next election, and undo all that this leader has committed. So the leader
-// moves for it, once check-quorum has shown that no later leader exists. The voter then compares the histories (other_history.cc).
+// A voter shows its later epoch in the response to BeginQuorumEpoch. If it was restored from a later copy than the majority, it would
+// win an ordinary election, and undo all that this leader has committed. So a leader with a live majority stands again at once.
+
+#include <algorithm>
 
 #include "common/base/check.h"
 #include "common/base/planted_fault.h"
@@ -25,20 +27,30 @@ void Core::on_fetch_ahead(const FetchRequest& request) {
   auto* leader = std::get_if<Leader>(&role_);
   if (!leader || replica.id.value < 0 || !can_be(request.epoch) || !stands()) return;
   const bool has_later_records = request.at > log_.last() && !planted(Fault::empty_leader_takes_over);
-  // A snapshot in place of the voter's last records would hide the other history.
-  const bool stays = has_later_records && !(voters().contains(replica) && log_.start < request.at.offset);
-  auto& ahead = stays ? leader->ahead_with_later_records : leader->ahead;
+  auto& ahead = has_later_records ? leader->ahead_with_later_records : leader->ahead;
   const bool is_new = !ahead || now_.monotonic - ahead->last_fetch > 2 * config_.fetch_timeout;
   if (is_new) ahead = Leader::Ahead{.replica = replica, .since = now_.monotonic};
   if (ahead->replica != replica) return;
   ahead->last_fetch = now_.monotonic;
-  if (now_.monotonic - ahead->since < config_.fetch_timeout * (has_later_records && !stays ? 2 : 1)) return;
-  if (!stays) return stand_after(request.epoch);
+  if (now_.monotonic - ahead->since < config_.fetch_timeout) return;
+  if (!has_later_records) return stand_after(request.epoch);
   ahead.reset();
   warn(fmt::format("node {} has metadata up to offset {} in epoch {}, which this leader of epoch {} lacks, and does not follow it. If this controller runs on an "
                    "empty volume or an old copy, stop it and restore its volume. To give up that node's metadata instead, stop that node and run "
                    "`castellan quorum drop-metadata --config FILE --yes` there",
                    replica.id, request.at.offset, request.at.epoch, epoch_));
+}
+
+void Core::on_begin_quorum_epoch_response(NodeId from, const ResponseHead& head) {
+  const auto* leader = std::get_if<Leader>(&role_);
+  if (leader && high_watermark_ && stands() && head.error_top == ErrorCode::NONE && head.epoch > epoch_ && can_be(head.epoch)) {
+    const auto never_fetched = leader->progress.silent_since(MonotonicTime{INT64_MIN});
+    const size_t silent = leader->progress.silent_since(now_.monotonic + -config_.fetch_timeout).size();
+    const bool has_majority = voters().size() - silent >= voters().majority();
+    if (has_majority && std::ranges::find(never_fetched, from) != never_fetched.end()) return stand_after(head.epoch);
+  }
+  // Whoever knows of the leader fetches, and that is what counts.
+  on_response_head(from, head);
 }
 
 void Core::stand_after(Epoch epoch) {

@@ -43,8 +43,7 @@ void Core::on_response(Response& response) {
       const bool believed = (pre_vote && (in.head.epoch < core.epoch_ || names_the_same)) || (in.granted && planted(Fault::pre_vote_counted_as_vote));
       if (believed || core.on_response_head(from, in.head)) core.on_vote_response(from, in);
     }
-    // Whoever knows of the leader fetches, and that is what counts.
-    void operator()(BeginQuorumEpochResponse& in) { core.on_response_head(from, in.head); }
+    void operator()(BeginQuorumEpochResponse& in) { core.on_begin_quorum_epoch_response(from, in.head); }
     void operator()(EndQuorumEpochResponse& in) {
       if (core.on_response_head(from, in.head)) core.on_end_quorum_epoch_response(from, in);
     }

@@ -11,7 +11,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.cluster import Cluster, Writer  # noqa: E402
 from lib.node import Node, wait_until  # noqa: E402
-from lib.quorum import committed_offset, offline_command  # noqa: E402
+from lib.quorum import Quorum, committed_offset, offline_command  # noqa: E402
 from lib.static_quorum import static_quorum  # noqa: E402
 
 IDLE_INTERVAL = {"metadata.max.idle.interval.ms": "50"}
@@ -116,6 +116,26 @@ class Restore(unittest.TestCase):
             self.assertIn("gives up offsets", quorum.broker.log_text())
             quorum.wait_caught_up(*quorum.controllers)
             self.assertIn("orders", quorum.topics())
+
+    def test_a_voter_that_has_seen_later_elections_does_not_undo_what_the_others_have_written(self):
+        with Quorum(properties=IDLE_INTERVAL) as quorum:
+            *earlier, last = quorum.controllers
+            for node in (quorum.broker, *earlier):
+                take_snapshot(node)
+            quorum.broker.pause()
+            for _ in range(3):
+                epoch = last.newest_epoch()
+                leader = int(quorum.status()["LeaderId"])
+                quorum.controllers[leader - 1].restart()
+                wait_until(lambda epoch=epoch: last.newest_epoch() > epoch, 30, "another election")
+            take_snapshot(last)
+            restore(quorum.nodes())
+            start_together([*earlier, quorum.broker])
+            quorum.broker.create_topic("after-the-restore")
+            last.start()
+            wait_until(lambda: "gives up offsets" in last.log_text(), 30, last.log_tail)
+            quorum.wait_caught_up(*quorum.controllers)
+            self.assertIn("after-the-restore", quorum.topics())
 
     def test_copies_of_running_nodes_start(self):
         nodes = self.start_cluster()
