@@ -20,6 +20,7 @@ class BackupAndRestore {
 
   void back_up(bool is_file_by_file) {
     std::vector<Node*> left;
+    left.reserve(world_.nodes.size());
     for (const auto& node : world_.nodes) left.push_back(node.get());
     while (!left.empty() && world_.report.clean()) {
       const auto next = left.begin() + static_cast<ptrdiff_t>(world_.random.below(left.size()));

@@ -10,6 +10,7 @@
 #include "metadata/quorum/acknowledged.h"
 #include "metadata/quorum/drop_metadata.h"
 #include "metadata/quorum/testing.h"
+#include "protocol/wire/api_key.h"
 #include "protocol/wire/codec.h"
 #include "protocol/wire/messages/api_versions_response.h"
 
