@@ -12,6 +12,7 @@
 #include "protocol/wire/messages/allocate_producer_ids_response.h"
 #include "protocol/wire/messages/describe_configs_request.h"
 #include "protocol/wire/messages/describe_configs_response.h"
+#include "protocol/wire/unused_producer_ids.h"
 
 namespace castellan::broker {
 
@@ -78,8 +79,9 @@ bool Lease::end() {
 // image with that record has every election that came before.
 void Lease::request_confirmation() {
   confirmation_ = Confirmation{.number = term_.number()};
-  const wire::AllocateProducerIdsRequest request{.broker_id = broker_.node_id().value,
-                                                 .broker_epoch = broker_.context().broker_epoch};
+  wire::AllocateProducerIdsRequest request{.broker_id = broker_.node_id().value,
+                                           .broker_epoch = broker_.context().broker_epoch};
+  request.unknown_tagged_fields = {wire::encode_unused_producer_ids()};
   broker_.context().controller.ask<wire::AllocateProducerIdsResponse>(
       request, 0, [this, number = term_.number(), controller = heartbeat_.controller](const auto& response) {
         if (!confirmation_ || confirmation_->number != number) return;

@@ -9,6 +9,7 @@
 #include "metadata/controller/brokers.h"
 #include "protocol/wire/messages/allocate_producer_ids_request.h"
 #include "protocol/wire/messages/allocate_producer_ids_response.h"
+#include "protocol/wire/unused_producer_ids.h"
 
 namespace castellan::controller {
 
@@ -28,6 +29,7 @@ ControllerResult allocate_producer_ids(const Context& context, const wire::Alloc
   record.broker_id = request.broker_id;
   record.broker_epoch = request.broker_epoch;
   record.next_producer_id = first + (planted(Fault::producer_ids_twice) ? 1 : block_size);
+  if (wire::has_unused_producer_ids(request.unknown_tagged_fields)) record.unknown_tagged_fields = {wire::encode_unused_producer_ids()};
   ControllerResult result{.atomic = true};
   add(result.records, std::move(record));
   response.producer_id_start = first;

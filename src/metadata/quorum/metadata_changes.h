@@ -27,6 +27,7 @@ class MetadataChanges {
  public:
   Result<void> add(const record::BatchView& batch);
   bool empty() const { return runs_.empty(); }
+  bool raises_leader_epoch() const { return raises_leader_epoch_; }
   // Names the first changes, and counts the others. It has no value of a setting or a credential.
   std::string text() const;
 
@@ -42,6 +43,7 @@ class MetadataChanges {
 
   std::vector<Run> runs_;
   int64_t unlisted_ = 0;
+  bool raises_leader_epoch_ = false;  // of a partition
 };
 
 }  // namespace castellan::quorum
