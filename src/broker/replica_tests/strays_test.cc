@@ -262,6 +262,16 @@ TEST_F(ReturningStrays, one_of_a_replicated_partition_does_not_count_as_complete
   EXPECT_FALSE(test_->ready) << "the broker registers again, as after a crash";
 }
 
+TEST_F(ReturningStrays, one_that_may_be_older_than_a_lost_folder_stays_out_of_a_comparison) {
+  const std::string journal = fmt::format("+ {} 0\n", topic_);
+  TestBroker::must(disk_->replace_file("/data/.castellan_partitions", as_bytes(journal)));
+  auto partition = partition_on(1);
+  partition.replicas = {1, 2};
+  partition.leader = -1;
+  EXPECT_EQ(start_with(partition).replica().folder(), store::Replica::Folder::lost);
+  EXPECT_TRUE(disk_->is_directory(stray_));
+}
+
 TEST_F(ReturningStrays, two_keep_the_replica_offline_until_one_is_moved_away) {
   copy_stray("/data/t-0.1234-stray");
   const std::string reason = start_with(partition_on(1)).offline_reason();

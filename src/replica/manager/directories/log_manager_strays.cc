@@ -58,11 +58,12 @@ LogManager::Placement LogManager::take_back_stray(const Partition& partition, co
                                    "out of the log directories, and restart this broker",
                                    fmt::join(strays, " and "))};
   }
-  // The journal shows a later folder. Where other replicas exist, the controller compares the logs instead.
+  // The journal shows a later folder, so the stray may have records that were deleted since.
   const auto had_later_folder = [&](const auto& one) {
     return one->online() && one->state->made(partition.id().topic, partition.index());
   };
-  if (metadata.replicas().size() == 1 && std::ranges::any_of(directories_.all(), had_later_folder)) {
+  if (std::ranges::any_of(directories_.all(), had_later_folder)) {
+    if (metadata.replicas().size() > 1) return found;
     return {.refusal = fmt::format(
                 "its records are lost. The stray {0} has its topic id, but may be an older copy. To continue with it, "
                 "stop this broker and run: mv -T {0} {1}",
