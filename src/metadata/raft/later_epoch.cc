@@ -13,6 +13,7 @@
 //
 // A voter shows its later epoch in the response to BeginQuorumEpoch. If it was restored from a later copy than the majority, it would
 // win an ordinary election, and undo all that this leader has committed. So a leader with a live majority stands again at once.
+// A leader that has started on an empty volume does not: that voter may have the only copy of the metadata.
 
 #include <algorithm>
 
@@ -37,13 +38,13 @@ void Core::on_fetch_ahead(const FetchRequest& request) {
   ahead.reset();
   warn(fmt::format("node {} has metadata up to offset {} in epoch {}, which this leader of epoch {} lacks, and does not follow it. If this controller runs on an "
                    "empty volume or an old copy, stop it and restore its volume. To give up that node's metadata instead, stop that node and run "
-                   "`castellan quorum drop-metadata --config FILE --yes` there",
+                   "`castellan quorum drop-metadata --config FILE --yes --replace-replicas` there",
                    replica.id, request.at.offset, request.at.epoch, epoch_));
 }
 
 void Core::on_begin_quorum_epoch_response(NodeId from, const ResponseHead& head) {
   const auto* leader = std::get_if<Leader>(&role_);
-  if (leader && high_watermark_ && stands() && head.error_top == ErrorCode::NONE && head.epoch > epoch_ && can_be(head.epoch)) {
+  if (leader && committed_at_start_.value > 0 && high_watermark_ && stands() && head.error_top == ErrorCode::NONE && head.epoch > epoch_ && can_be(head.epoch)) {
     const auto never_fetched = leader->progress.silent_since(MonotonicTime{INT64_MIN});
     const size_t silent = leader->progress.silent_since(now_.monotonic + -config_.fetch_timeout).size();
     const bool has_majority = voters().size() - silent >= voters().majority();

@@ -89,7 +89,7 @@ void Core::on_earlier_epoch(NodeId from, const ResponseHead& head) {
       "controller {} is in epoch {}, and this node has seen epoch {}: the controller runs on an empty volume or an old "
       "copy. This node keeps its metadata, and waits for a leader that has it. If no other controller has it, restore "
       "that volume. To continue with the controller's metadata instead, stop this node and run `castellan quorum "
-      "drop-metadata --config FILE --yes`",
+      "drop-metadata --config FILE --yes --replace-replicas`",
       has_forgotten_epoch ? from : head.leader, head.epoch, epoch_));
 }
 
