@@ -20,8 +20,8 @@ class Cluster final : public MetadataSource {
   void start_all();
   // The newest that a controller has published. A reference into it is good until simulated time goes on.
   const image::ImagePtr& image() const override;
-  // Lets image() return older metadata, as after a restore.
-  void forget_image() { image_ = std::make_shared<image::Image>(); }
+  // Lets image() continue from older metadata, as after a restore.
+  void rewind_image(image::ImagePtr older) { image_ = std::move(older); }
   std::vector<TopicPartition> partitions() const;
   const image::Partition& metadata(const TopicPartition& name) const {
     return *image()->topics.partition(name.topic, name.index);

@@ -9,6 +9,14 @@ namespace castellan::sim::cluster {
 
 namespace {
 
+int64_t partition_changes(const image::Image& image) {
+  int64_t changes = 0;
+  for (const auto& [name, id] : image.topics.ids) {
+    for (const auto& [index, partition] : image.topics.topic(id)->partitions) changes += partition.partition_epoch();
+  }
+  return changes;
+}
+
 class OperatorTasks {
  public:
   OperatorTasks(Environment& environment, Cluster& cluster, Prng random)
@@ -16,7 +24,7 @@ class OperatorTasks {
 
   bool run() {
     const Plan& plan = environment_.plan;
-    // A restore and the removal of all folders have runs of their own in the tiered profile.
+    // The tiered profile has endings of its own for a restore and for the loss of all folders.
     switch (random_.below(12)) {
       case 0: return plan.replication_factor > plan.min_isr && lose_broker_in_outage();
       case 1: return !plan.tiered && restore_volumes(Copy::snapshot);
@@ -96,9 +104,7 @@ class OperatorTasks {
 
   // The clients have finished, so each copy has all records.
   bool restore_volumes(Copy how) {
-    const bool is_snapshot = how == Copy::snapshot;
-    begin(is_snapshot ? Feature::restored_snapshots : Feature::restored_copies,
-          is_snapshot ? "restores snapshots of all volumes" : "restores copies of the running nodes");
+    const image::ImagePtr before = cluster_.image();
     std::vector<Backup> backups;
     backups.reserve(cluster_.controllers.size() + cluster_.brokers.size());
     for (const auto& controller : cluster_.controllers) backups.push_back({.machine = controller.get()});
@@ -108,8 +114,13 @@ class OperatorTasks {
       take(backups[left - 1], how);
       pause(1500);
     }
+    // As the manual says, such a backup needs an order of the starts, or a command. The quorum's profiles restore it.
+    if (partition_changes(*cluster_.image()) != partition_changes(*before)) return false;
+    const bool is_snapshot = how == Copy::snapshot;
+    begin(is_snapshot ? Feature::restored_snapshots : Feature::restored_copies,
+          is_snapshot ? "restores snapshots of all volumes" : "restores copies of the running nodes");
     kill_all();
-    cluster_.forget_image();
+    cluster_.rewind_image(before);
     for (Backup& backup : backups) {
       backup.machine->node().mount(std::move(backup.metadata));
       if (backup.broker) backup.broker->restore_directories(*backup.logs);
