@@ -6,8 +6,11 @@
 #include <algorithm>
 
 #include "log/directory/partition_metadata.h"
+#include "log/metadata_snapshot.h"
 #include "log/quorum_state_file.h"
 #include "metadata/quorum/acknowledged.h"
+#include "metadata/quorum/copy_file.h"
+#include "metadata/quorum/metadata_directory.h"
 
 namespace castellan::quorum {
 namespace {
@@ -28,15 +31,30 @@ Result<std::vector<std::string>> files_to_drop(io::FileSystem& files, const std:
   return names;
 }
 
-// A log with a record of the highest epoch has all that was committed before it. The old position may be an offset
-// that the leader's log does not reach for days.
-Result<void> withhold_vote(io::FileSystem& files, const Survey& survey) {
-  if (!survey.meta.cluster_id || !survey.meta.directory_id || survey.highest_epoch.value <= 0) return {};
+Result<void> record_acknowledged_position(io::FileSystem& files, const Survey& survey, raft::LogPosition position) {
+  if (!survey.meta.cluster_id || !survey.meta.directory_id) return {};
   AcknowledgedFile file(files, survey.directory);
   if (!survey.acknowledged) TRY_VOID(files.remove(file.path()));  // It may be unreadable.
-  TRY_VOID(
-      file.write({*survey.meta.cluster_id, DirectoryId{*survey.meta.directory_id}, {Offset{1}, survey.highest_epoch}}));
+  TRY_VOID(file.write({*survey.meta.cluster_id, DirectoryId{*survey.meta.directory_id}, position}));
   return file.sync();
+}
+
+// A log with a record of the highest epoch has all that was committed before it. The leader of that epoch may also
+// count on what this voter has acknowledged in it.
+Result<void> withhold_vote(io::FileSystem& files, const Survey& survey) {
+  if (survey.highest_epoch.value <= 0) return {};
+  const raft::LogPosition epoch_start{Offset{1}, survey.highest_epoch};
+  return record_acknowledged_position(files, survey, std::max(epoch_start, survey.acknowledged.value_or(epoch_start)));
+}
+
+// Inside the log's folder: in a log directory every other name would be taken for a partition.
+Result<std::string> create_folder_for_dropped_files(io::FileSystem& files, const Survey& survey) {
+  const std::string first_choice = io::join(survey.folder, fmt::format("dropped-{}", survey.highest_epoch));
+  std::string folder = first_choice;
+  for (int attempt = 2; files.exists(folder); ++attempt) folder = fmt::format("{}-{}", first_choice, attempt);
+  TRY_VOID(files.make_directories(folder));
+  TRY_VOID(files.sync_directory(survey.folder));
+  return folder;
 }
 
 }  // namespace
@@ -52,18 +70,56 @@ Result<void> check_may_drop(const Survey& survey, const raft::VoterSet& static_v
               survey.directory);
 }
 
+Result<void> check_tail_start(io::FileSystem& files, const Survey& survey, Offset from) {
+  TRY(const auto snapshots, log::list_snapshots(files, survey.folder));
+  const auto is_base = [from](log::SnapshotId id) { return id.end_offset > 0 && id.end_offset <= from.value; };
+  const bool has_base = survey.start.value == 0 || std::ranges::any_of(snapshots, is_base);
+  const bool has_identity = survey.meta.cluster_id && survey.meta.directory_id && survey.meta.node_id;
+  if (from > survey.start && from <= survey.end.offset && has_base && has_identity) return {};
+  return fail(ErrorCode::INVALID_REQUEST,
+              "{}: the log cannot be truncated at offset {}. It has the offsets {} to {}, and needs a snapshot before "
+              "the truncation. Use the offset of the node's message, or leave out --from-offset. Nothing was changed",
+              survey.folder, from, survey.start, survey.end.offset - 1);
+}
+
 Result<std::string> drop_metadata(io::FileSystem& files, const Survey& survey, bool is_controller) {
   TRY(const auto names, files_to_drop(files, survey.folder, is_controller));
-  // Inside the log's folder: in a log directory every other name would be taken for a partition.
-  const std::string first_choice = io::join(survey.folder, fmt::format("dropped-{}", survey.highest_epoch));
-  std::string copy = first_choice;
-  for (int attempt = 2; files.exists(copy); ++attempt) copy = fmt::format("{}-{}", first_choice, attempt);
-  TRY_VOID(files.make_directories(copy));
-  TRY_VOID(files.sync_directory(survey.folder));
+  TRY(const std::string copy, create_folder_for_dropped_files(files, survey));
   if (is_controller) TRY_VOID(withhold_vote(files, survey));
   for (const std::string& name : names) TRY_VOID(files.rename(io::join(survey.folder, name), io::join(copy, name)));
   TRY_VOID(files.sync_directory(copy));
   TRY_VOID(files.sync_directory(survey.folder));
+  return copy;
+}
+
+// The log is truncated last. After a crash a later snapshot or committed position would bring the old end back.
+Result<std::string> drop_metadata_tail(io::FileSystem& files, const Survey& survey, bool is_controller, Offset from,
+                                       WallTime now) {
+  TRY(const auto snapshots, log::list_snapshots(files, survey.folder));
+  TRY(const auto names, files_to_drop(files, survey.folder, true));
+  TRY(const std::string copy, create_folder_for_dropped_files(files, survey));
+  for (const std::string& name : names) TRY_VOID(copy_file(files, io::join(survey.folder, name), io::join(copy, name)));
+  TRY_VOID(files.sync_directory(copy));
+  for (const log::SnapshotId id : snapshots) {
+    if (id.end_offset > from.value) TRY_VOID(log::delete_snapshot(files, survey.folder, id));
+  }
+  TRY_VOID(files.remove(io::join(survey.folder, committed_name)));
+  TRY_VOID(files.sync_directory(survey.folder));
+
+  const raft::ReplicaKey self{NodeId{*survey.meta.node_id}, DirectoryId{*survey.meta.directory_id}};
+  TRY(const auto directory,
+      open_metadata_directory(files, {.directory = survey.directory,
+                                      .cluster_id = *survey.meta.cluster_id,
+                                      .self = self,
+                                      .log = {.retention_bytes = -1, .retention_ms = -1, .max_message_bytes = 8 << 20},
+                                      .now = now,
+                                      .accepts_loss = true}));
+  TRY_VOID(directory.log->truncate_to(from.value));
+  TRY_VOID(directory.log->flush());
+  TRY_VOID(directory.log->close());
+  if (!is_controller) return copy;
+  TRY(const Survey truncated, survey_directory(files, survey.directory));
+  TRY_VOID(record_acknowledged_position(files, truncated, truncated.end));
   return copy;
 }
 

@@ -12,6 +12,9 @@
 // votes again only when it has fetched a record of that epoch. Nothing outside the log's folder changes, except
 // castellan.acknowledged.
 //
+// drop_metadata_tail keeps the records before an offset. A controller then votes at once, so a majority that needs it
+// can elect a leader.
+//
 // The caller holds the directory's lock. Blocks. After an error or a crash, a second run completes the work.
 
 #pragma once
@@ -23,7 +26,13 @@ namespace castellan::quorum {
 // Fails for the only voter, which has nobody to fetch from. `knows_others`: the configuration names other controllers.
 Result<void> check_may_drop(const Survey& survey, const raft::VoterSet& static_voters, bool knows_others);
 
+// Fails unless the log can be truncated at `from`.
+Result<void> check_tail_start(io::FileSystem& files, const Survey& survey, Offset from);
+
 // Returns the folder that has the files now.
 Result<std::string> drop_metadata(io::FileSystem& files, const Survey& survey, bool is_controller);
+// Truncates the log at `from`, which check_tail_start has accepted. Returns the folder that has copies of the files.
+Result<std::string> drop_metadata_tail(io::FileSystem& files, const Survey& survey, bool is_controller, Offset from,
+                                       WallTime now);
 
 }  // namespace castellan::quorum

@@ -40,6 +40,20 @@ Result<DivergingTail> read_diverging_tail(log::Log& log, Offset from) {
   return tail;
 }
 
+// `common_end` is nothing if the log cannot be truncated where it diverges.
+std::unexpected<Error> keep_log(std::string_view reason, std::optional<Offset> common_end,
+                                bool may_reuse_leader_epochs) {
+  return fail(
+      ErrorCode::KAFKA_STORAGE_ERROR,
+      "{}. This node keeps its log. If the controllers run on empty volumes or on the wrong copies, restore "
+      "their volumes, or see doc/operations/runbooks/lost-quorum.md. To continue with the leader's metadata "
+      "instead, run `castellan quorum drop-metadata --config FILE --yes{}{}` on this node{}, and start it. That "
+      "command keeps a copy of the log, and {}",
+      reason, common_end ? fmt::format(" --from-offset {}", *common_end) : "",
+      may_reuse_leader_epochs ? " --replace-replicas" : "", common_end ? "" : " while the other voters have a leader",
+      may_reuse_leader_epochs ? "of each replica that it replaces" : "changes no partition");
+}
+
 std::string contradiction_text(const raft::OtherHistory& history) {
   return fmt::format("the metadata logs of this node and of leader {} (epoch {}) contradict each other: {}",
                      history.leader, history.epoch, history.evidence);
@@ -63,12 +77,7 @@ void RaftLoop::on_other_history(raft::OtherHistory history) {
 void RaftLoop::check_tail(const raft::OtherHistory& history) {
   const auto end = find_end_without_changes(history);
   if (!end) {
-    return fail_node(fmt::format(
-        "{}. {}. This node keeps its log. If the controllers run on empty volumes or on the wrong copies, restore "
-        "their "
-        "volumes. To continue with the leader's metadata instead, run `castellan quorum drop-metadata --config FILE "
-        "--yes` on this node, and start it. That command keeps a copy of the log, and changes no partition",
-        contradiction_text(history), end.error().message));
+    return fail_node(fmt::format("{}. {}", contradiction_text(history), end.error().message));
   }
   // A broker that serves cannot go back to an earlier offset of the metadata.
   const Offset applied = std::max(committed_, core_->log().latest_snapshot().value_or(raft::SnapshotId{}).offset);
@@ -90,25 +99,31 @@ void RaftLoop::check_tail(const raft::OtherHistory& history) {
 Result<Offset> RaftLoop::find_end_without_changes(const raft::OtherHistory& history) {
   const raft::LogSummary& summary = core_->log();
   const auto unknown = [](std::string_view why) {
-    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "It is not known which changes the leader lacks: {}", why);
+    return keep_log(fmt::format("It is not known which changes the leader lacks: {}", why), std::nullopt, true);
   };
   constexpr std::string_view deleted = "a snapshot has replaced the records";
+  const auto check_truncation = [&](Offset end) -> Result<void> {
+    const auto base = latest_snapshot_until(end);
+    // One batch must remain: its comparison shows whether the histories were equal up to there.
+    if (summary.start.value > 0 && (!base || end <= summary.start))
+      return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}", deleted);
+    if (!base || base == summary.latest_snapshot()) return {};
+    TRY(const auto reader,
+        log::SnapshotReader::open(surroundings_.files, folder_, {base->offset.value, base->epoch.value}));
+    return reader->check();
+  };
+
   const Offset from = history.diverges_at.value_or(summary.end);
   if (from < summary.start || from >= summary.end) return unknown(deleted);
   const auto tail = read_diverging_tail(*log_, from);
   if (!tail) return unknown(tail.error().message);
-  if (!tail->changes.empty())
-    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "The leader lacks these changes: {}", tail->changes.text());
-
-  const auto base = latest_snapshot_until(tail->start);
-  // One batch must remain: its comparison shows whether the histories were equal up to there.
-  if (summary.start.value > 0 && (!base || tail->start <= summary.start)) return unknown(deleted);
-  if (base && base != summary.latest_snapshot()) {
-    const auto reader =
-        log::SnapshotReader::open(surroundings_.files, folder_, {base->offset.value, base->epoch.value});
-    const auto checked = reader ? (*reader)->check() : Result<void>(unexpected(reader.error()));
-    if (!checked) return unknown(checked.error().message);
+  const auto truncation = check_truncation(tail->start);
+  if (!tail->changes.empty()) {
+    const auto common_end = truncation && tail->start.value > 0 ? std::optional(tail->start) : std::nullopt;
+    return keep_log("The leader lacks these changes: " + tail->changes.text(), common_end,
+                    tail->changes.raises_leader_epoch());
   }
+  if (!truncation) return unknown(truncation.error().message);
   return tail->start;
 }
 

@@ -57,6 +57,8 @@ CommandLine quorum_command_line() {
              {"--yes", "", Kind::flag, false, 1, "Applies the recovery."}}},
            {"drop-metadata", "Makes a stopped node give up its metadata log, so that it fetches the leader's. Keeps a copy.",
             {{"--config", "-c", Kind::value, true, 0, "The node's configuration file."},
+             {"--from-offset", "", Kind::value, false, 0, "Gives up only the records from this offset on, which the node's message names.", Option::Type::int64},
+             {"--replace-replicas", "", Kind::flag, false, 0, "Also sets the replicated partitions aside, so that the broker copies them again. Needed if the quorum has lost changes of partition leaders."},
              {"--dry-run", "", Kind::flag, false, 1, "Shows the planned change, and changes nothing."},
              {"--yes", "", Kind::flag, false, 1, "Moves the metadata log and its snapshots aside."}}},
            {"compare", "Shows which of several stopped controllers has the longest log.", {}, "DIR", "The metadata log directory of a stopped controller."}}};
@@ -203,7 +205,8 @@ int run_quorum(std::span<const std::string> arguments, Environment& environment)
   if (parsed.command == "compare") return end_with(compare_directories(parsed.positionals, environment), environment);
   if (parsed.command == "recover" || parsed.command == "drop-metadata") {
     const auto mode = parsed.has("--yes") ? RecoverMode::yes : parsed.has("--dry-run") ? RecoverMode::dry_run : RecoverMode::show;
-    if (parsed.command == "drop-metadata") return end_with(drop_node_metadata(*parsed.value("--config"), mode, environment), environment);
+    const auto from_offset = parsed.value("--from-offset").transform([](const std::string& text) { return parse_number<int64_t>(text).value_or(-1); });
+    if (parsed.command == "drop-metadata") return end_with(drop_node_metadata(*parsed.value("--config"), mode, from_offset, parsed.has("--replace-replicas"), environment), environment);
     return end_with(recover_quorum(*parsed.value("--config"), mode, parsed.has("--truncate-at-damage"), environment), environment);
   }
   if (!parsed.has("--bootstrap-server") && !parsed.has("--bootstrap-controller"))

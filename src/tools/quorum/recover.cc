@@ -6,6 +6,7 @@
 #include "tools/directory_spelling.h"
 #include "tools/input_file.h"
 #include "tools/quorum/reachable_leader.h"
+#include "tools/quorum/replaced_replicas.h"
 #include "common/config/server_config.h"
 #include "auth/java_compat/providers.h"
 #include "log/directory/directory.h"
@@ -102,20 +103,30 @@ Result<std::string> recover_quorum(const std::string& config_file, RecoverMode m
                     server.node_id, copies);
 }
 
-Result<std::string> drop_node_metadata(const std::string& config_file, RecoverMode mode, Environment& environment) {
+Result<std::string> drop_node_metadata(const std::string& config_file, RecoverMode mode, std::optional<int64_t> from_offset, bool replaces_replicas, Environment& environment) {
   TRY(const auto server, read_config(config_file, environment.files));
   TRY(const auto locks, lock_node(server, environment.files));
   TRY(const auto survey, quorum::survey_directory(environment.files, server.metadata_log_dir));
   TRY_VOID(quorum::check_may_drop(survey, static_voters(server), server.bootstrap_servers.size() > 1));
+  std::vector<ReplicaFolder> replaced;
+  if (replaces_replicas) {
+    TRY(replaced, find_replicated_folders(server, environment.files));
+  }
+  if (from_offset) TRY_VOID(quorum::check_tail_start(environment.files, survey, Offset{*from_offset}));
+  const std::string dropped = from_offset ? fmt::format("its records from offset {} on", *from_offset) : "this log and its snapshots";
+  const std::string partitions = replaced.empty() ? "No partition is changed" : fmt::format("The folders of {} replicated partition(s) become strays, and are copied again", replaced.size());
   const std::string text = fmt::format("The metadata log in {} ends at offset {} in epoch {}.\n"
-                                       "Node {} gives up this log and its snapshots, and fetches the leader's at its next start. No partition is changed.\n",
-                                       survey.folder, survey.end.offset, survey.end.epoch, server.node_id);
+                                       "Node {} gives up {}, and fetches the leader's at its next start. {}.\n",
+                                       survey.folder, survey.end.offset, survey.end.epoch, server.node_id, dropped, partitions);
   if (mode == RecoverMode::dry_run) return text + "DRY RUN: nothing was changed.\n";
   if (mode == RecoverMode::show) {
     environment.out << text;
-    return fail(ErrorCode::INVALID_REQUEST, "Nothing was changed. Run again with --yes to do this, while the quorum has a leader without this node");
+    return fail(ErrorCode::INVALID_REQUEST, "Nothing was changed. Run again with --yes to do this{}", from_offset ? "" : ", while the quorum has a leader without this node");
   }
-  TRY(const std::string copy, quorum::drop_metadata(environment.files, survey, server.is_controller));
+  // First, because a second run needs the metadata to find them.
+  TRY_VOID(rename_to_strays(replaced, environment));
+  TRY(const std::string copy, from_offset ? quorum::drop_metadata_tail(environment.files, survey, server.is_controller, Offset{*from_offset}, environment.clock.wall())
+                                          : quorum::drop_metadata(environment.files, survey, server.is_controller));
   return text + fmt::format("The files are kept in {}. Start the node.\n", copy);
 }
 

@@ -2,6 +2,7 @@
 # Castellan authors
 """All nodes are restored from copies that were taken at different moments of a running cluster."""
 
+import re
 import shutil
 import signal
 import sys
@@ -9,12 +10,19 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from lib import wire  # noqa: E402
 from lib.cluster import Cluster, Writer  # noqa: E402
 from lib.node import Node, wait_until  # noqa: E402
 from lib.quorum import Quorum, committed_offset, offline_command  # noqa: E402
 from lib.static_quorum import static_quorum  # noqa: E402
 
 IDLE_INTERVAL = {"metadata.max.idle.interval.ms": "50"}
+SHORT_WAITS = {
+    "broker.session.timeout.ms": "4000",
+    "broker.heartbeat.interval.ms": "500",
+    "castellan.unclean.recovery.timeout.ms": "1000",
+}
+UNUSED_BLOCK_TAG = b"\xcf\x86\x01\x00"  # the empty tagged field 17231
 
 
 def wait_for_no_ops(node):
@@ -51,6 +59,14 @@ def start_together(nodes):
         node.start(wait=False)
     for node in nodes:
         node.wait_ready()
+
+
+def named_options(node):
+    return re.search(r"drop-metadata --config FILE --yes(.*?)`", node.log_tail(5))[1].split()
+
+
+def metadata_bytes(node):
+    return (node.data / "__cluster_metadata-0" / f"{0:020}.log").read_bytes()
 
 
 def partition_files(node):
@@ -106,6 +122,89 @@ class Restore(unittest.TestCase):
         earlier[0].kill()
         self.cluster.ask(lambda connection: connection.create_topic("with-its-vote") == 0)
 
+    def test_a_replica_with_records_of_a_lost_leader_epoch_is_replaced(self):
+        *earlier, last = nodes = self.start_cluster(**SHORT_WAITS)
+        self.cluster.ask(lambda connection: connection.create_topic("single", replicas=[[last.node_id]]) == 0)
+        last.produce("single", 0, wire.record_batch([(None, b"only copy")]))
+        for node in earlier:
+            take_snapshot(node)
+        self.cluster.leader("orders").restart()
+        self.cluster.wait_all_in_sync()
+        self.cluster.leader("orders").produce("orders", 0, wire.record_batch([(None, b"1000000")]))
+        take_snapshot(last)
+        restore(nodes)
+        start_together(earlier)
+        wait_until(lambda: self.cluster.in_sync("orders") == {1, 2}, 30, "the others serve")
+        self.cluster.leader("orders").produce("orders", 0, wire.record_batch([(None, b"2000000")]))
+        last.start(wait=False)
+        self.assertEqual(last.process.wait(30), 1, last.log_tail())
+        self.assertIn("PartitionChangeRecord", last.log_tail(5))
+        options = named_options(last)
+        self.assertIn("--replace-replicas", options)
+
+        partition = {path.name: content for path, content in partition_files(last).items()}
+        self.assertEqual(offline_command(last, "drop-metadata", "--dry-run", *options).returncode, 0)
+        self.assertEqual(list(last.data.glob("*-stray")), [])
+        self.assertEqual(offline_command(last, "drop-metadata", "--yes", *options).returncode, 0)
+        self.assertEqual({path.name: path.read_bytes() for path in last.data.glob("*-stray/*")}, partition)
+        last.start()
+        self.assert_serves_with_all_records()
+        (replicated,) = {self.cluster.log_bytes(node, "orders") for node in nodes}
+        self.assertTrue(b"2000000" in replicated and b"1000000" not in replicated)
+        self.assertEqual(self.cluster.ask(lambda connection: connection.read_all("single", 0))[0][2], b"only copy")
+
+    def test_a_voter_that_the_majority_needs_votes_after_it_has_dropped_its_tail(self):
+        with Quorum(properties=IDLE_INTERVAL) as quorum:
+            lost, other, last = quorum.controllers
+            for node in (quorum.broker, lost, other):
+                take_snapshot(node)
+            quorum.broker.create_topic("between")
+            take_snapshot(last)
+            restore(quorum.nodes())
+            start_together([lost, other, quorum.broker])
+            quorum.broker.create_topic("after-the-restore")
+            lost.kill()
+            last.start(wait=False)
+            self.assertEqual(last.process.wait(60), 1, last.log_tail())
+            options, log = named_options(last), metadata_bytes(last)
+            refused = offline_command(last, "drop-metadata", "--yes", "--from-offset", "999999")
+            self.assertIn("cannot be truncated at offset 999999", refused.stderr)
+            self.assertEqual(offline_command(last, "drop-metadata", "--yes", *options).returncode, 0)
+            self.assertEqual([path.read_bytes() for path in last.metadata_log.glob("dropped-*/*.log")], [log])
+            other.restart()  # It needs the other voter for an election.
+            last.start()
+            quorum.create("with-its-vote")
+            quorum.wait_for_topics({"after-the-restore", "with-its-vote"})
+
+    def test_controllers_on_empty_volumes_do_not_end_the_intact_voter_or_the_broker(self):
+        with Quorum(properties=IDLE_INTERVAL) as quorum:
+            *emptied, intact = quorum.controllers
+            quorum.broker.create_topic("orders")
+            for _ in range(3):
+                quorum.leader().restart()
+            quorum.wait_caught_up(*quorum.controllers)
+            epoch = intact.newest_epoch()
+            for node in quorum.controllers:
+                node.kill()
+            for node in emptied:
+                shutil.rmtree(node.data)
+                node.format()
+            start_together(emptied)
+            wait_until(lambda: any(node.claimed_epoch() for node in emptied), 30, "the empty quorum has a leader")
+            intact.start()
+            wait_until(lambda: (intact.claimed_epoch() or 0) > epoch or not intact.running(), 60, intact.log_tail)
+            self.assertTrue(intact.running() and quorum.broker.running(), intact.log_tail())
+
+    def test_replicas_are_not_replaced_without_readable_metadata(self):
+        node = self.start_cluster()[0]
+        node.stop()
+        with open(node.metadata_log / f"{0:020}.log", "r+b") as segment:
+            segment.seek(100)
+            segment.write(b"damage")
+        refused = offline_command(node, "drop-metadata", "--yes", "--replace-replicas")
+        self.assertIn("--replace-replicas needs the node's metadata", refused.stderr)
+        self.assertEqual(list(node.data.glob("**/*-stray")) + list(node.metadata_log.glob("dropped-*")), [])
+
     def test_static_controllers_and_their_broker_start_together(self):
         with static_quorum(properties=IDLE_INTERVAL) as quorum:
             quorum.broker.create_topic("orders")
@@ -136,6 +235,19 @@ class Restore(unittest.TestCase):
             wait_until(lambda: "gives up offsets" in last.log_text(), 30, last.log_tail)
             quorum.wait_caught_up(*quorum.controllers)
             self.assertIn("after-the-restore", quorum.topics())
+
+    def test_a_broker_gives_up_the_producer_ids_that_confirmed_its_lease(self):
+        with static_quorum(properties=IDLE_INTERVAL) as quorum:
+            quorum.broker.create_topic("orders")
+            for node in quorum.controllers:
+                take_snapshot(node)
+            blocks = metadata_bytes(quorum.broker).count(UNUSED_BLOCK_TAG)
+            quorum.controllers[int(quorum.status()["LeaderId"]) - 1].restart()
+            wait_until(lambda: metadata_bytes(quorum.broker).count(UNUSED_BLOCK_TAG) > blocks, 30, "a confirmation")
+            take_snapshot(quorum.broker)
+            restore(quorum.nodes())
+            start_together(quorum.nodes())
+            self.assertIn("gives up offsets", quorum.broker.log_text())
 
     def test_copies_of_running_nodes_start(self):
         nodes = self.start_cluster()

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "tools/quorum/replaced_replicas.h"
+
+#include <map>
+
+#include "log/directory/directory.h"
+#include "tools/doctor/stored_metadata.h"
+
+namespace castellan::cli {
+
+Result<std::vector<ReplicaFolder>> find_replicated_folders(const config::ServerConfig& server, io::FileSystem& files) {
+  std::vector<ReplicaFolder> folders;
+  if (!server.is_broker) return folders;
+  const doctor::StoredMetadata stored = doctor::read_stored_metadata(files, server.metadata_log_dir);
+  if (const std::string& fault = stored.corruption.empty() ? stored.unreadable : stored.corruption.front();
+      !fault.empty()) {
+    return fail(ErrorCode::KAFKA_STORAGE_ERROR,
+                "--replace-replicas needs the node's metadata, which cannot be read: {}. Give the node empty "
+                "directories instead. Nothing was changed",
+                fault);
+  }
+  for (const std::string& directory : server.log_dirs) {
+    TRY(const auto entries, files.list(directory));
+    for (const io::DirectoryEntry& entry : entries) {
+      const auto folder = log::parse_folder_name(entry.name);
+      if (!entry.is_directory || !folder || folder->kind != log::FolderKind::live) continue;
+      const image::Topic* topic = stored.image.topics.by_name(folder->partition.topic);
+      const image::Partition* partition = topic ? topic->partition(folder->partition.partition) : nullptr;
+      if (partition && partition->replicas().size() > 1) folders.push_back({directory, topic->id, folder->partition});
+    }
+  }
+  return folders;
+}
+
+Result<void> rename_to_strays(const std::vector<ReplicaFolder>& folders, Environment& environment) {
+  // A broker takes no stray back while its journal lists a folder, which could be a later one.
+  std::map<std::string, std::unique_ptr<log::LogDirectory>> directories;
+  for (const ReplicaFolder& folder : folders) {
+    auto& directory = directories[folder.directory];
+    if (!directory) {
+      TRY(directory, log::LogDirectory::open(environment.files, folder.directory));
+    }
+    directory->forget_made(folder.topic, folder.partition.partition);
+  }
+  for (const auto& [path, directory] : directories) TRY_VOID(directory->sync_made());
+  for (const auto& [directory, topic, partition] : folders) {
+    const std::string stray = log::folder_name(partition, log::FolderKind::stray, random_uuid(environment.entropy));
+    TRY_VOID(environment.files.rename(io::join(directory, log::folder_name(partition)), io::join(directory, stray)));
+  }
+  for (const auto& [path, directory] : directories) TRY_VOID(environment.files.sync_directory(path));
+  return {};
+}
+
+}  // namespace castellan::cli

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// `drop-metadata --replace-replicas`: the folders of a node's replicated partitions become strays.
+//
+// A quorum that has lost changes of partition leaders gives their leader epochs out again. A replica with records of
+// such an epoch then differs from its leader, and no truncation finds that. So the broker copies its replicas again.
+// It takes a stray back if no other replica is known to have the records.
+//
+// The caller holds the locks of the node's directories. Errors: a file operation fails.
+
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/base/ids.h"
+#include "common/config/server_config.h"
+#include "log/directory/topic_partition.h"
+#include "tools/environment.h"
+
+namespace castellan::cli {
+
+struct ReplicaFolder {
+  std::string directory;
+  TopicId topic;
+  log::TopicPartition partition;
+};
+
+// Returns the folders of the partitions that have several replicas in the node's own metadata.
+Result<std::vector<ReplicaFolder>> find_replicated_folders(const config::ServerConfig& server, io::FileSystem& files);
+// Renames the folders, and syncs their directories.
+Result<void> rename_to_strays(const std::vector<ReplicaFolder>& folders, Environment& environment);
+
+}  // namespace castellan::cli
