@@ -9,10 +9,13 @@
 #include <set>
 #include <utility>
 
+#include "broker/tier/metadata_position.h"
 #include "remote/objects/format/keys.h"
 #include "remote/objects/format/stored_segment.h"
+#include "remote/objects/store_client.h"
 #include "tools/doctor/compatibility.h"
 #include "tools/doctor/remote_catalog.h"
+#include "tools/doctor/remote_offsets.h"
 
 namespace castellan::cli::doctor {
 namespace {
@@ -200,7 +203,34 @@ bool try_bucket(const tier::Settings& settings, const std::optional<std::string>
   return tried.has_value();
 }
 
-void verify_bucket(const tier::Settings& settings, client::admin::Admin& admin, Report& report) {
+void check_bucket_owner(const tier::Settings& settings, TopicId owner_id, io::FileSystem& files,
+                        const std::string& metadata_folder, Duration timeout, Report& report) {
+  const auto report_not_owner = [&](std::string_view reason) {
+    report.warning("bucket-owner", fmt::format("This cluster uploads and deletes no remote segment: {}", reason),
+                   "If it is to own the bucket, stop any other cluster that does, and run castellan restore take-over");
+  };
+  const std::string key = objects::owner_key(settings.objects.key_prefix, owner_id);
+  const auto bytes = from_store<Bytes>(
+      timeout, [&](const auto& done) { settings.store->get(key, 0, objects::max_cluster_object_bytes, done); });
+  if (!bytes) {
+    if (!objects::may_be_absent(bytes.error())) report_store_error(bytes.error(), report);
+    else if (objects::is_restored_owner_id(owner_id))
+      report_not_owner("it was restored from the bucket, and has not taken it over");
+    return;
+  }
+  const auto owner = objects::decode_owner(*bytes);
+  if (!owner) return report_not_owner(fmt::format("the owner object {} is damaged", key));
+  if (!owner->successor.value.is_zero())
+    return report_not_owner(
+        fmt::format("the cluster with the owner id {} has taken the bucket over", owner->successor));
+  if (metadata_folder.empty()) return;
+  const auto origin = tier::origin_of_position(files, metadata_folder, owner->position);
+  if (origin && *origin == tier::PositionOrigin::foreign)
+    report_not_owner("the bucket's owner has a metadata record that this node lacks, as after a start from a backup");
+}
+
+void verify_bucket(const tier::Settings& settings, client::admin::Admin& admin, const image::Image& image,
+                   Report& report) {
   RemoteCatalog remote(admin);
   const auto catch_up = [&] {
     const auto read = remote.catch_up();
@@ -211,9 +241,11 @@ void verify_bucket(const tier::Settings& settings, client::admin::Admin& admin, 
                    "Use a principal that may read that topic, or raise --timeout-ms");
     return false;
   };
+  const client::admin::Offsets local_starts = read_local_starts(admin, image);
   // The listing lies between two reads of the catalog. A finding must hold for both.
   if (!catch_up()) return;
   std::vector<catalog::SegmentPtr> segments = remote.segments();
+  check_remote_offsets(admin, image, local_starts, segments, report);
   const auto listing = list_bucket(settings, segments);
   if (!listing) return report_store_error(listing.error(), report);
   if (!catch_up()) return;

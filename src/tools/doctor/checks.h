@@ -19,6 +19,8 @@
 
 namespace castellan::cli::doctor {
 
+struct ControllerProbe;
+
 // The error of each broker that did not respond, by its id.
 using UnreachableBrokers = std::map<int32_t, std::string>;
 
@@ -74,6 +76,11 @@ void check_file_permissions(const io::FileSystem& files, const std::string& dire
 // Only for root: whether the owner of meta.properties can read the configuration, the TLS stores and the directories.
 void check_inputs_for_owner(const Subject& subject, Report& report);
 void check_directories(Subject& subject, Report& report);
+// Finds why a stopped node would not open its metadata log, or would not vote with it. Adds missing files to
+// `stored.corruption`.
+void check_metadata_log(Subject& subject, Report& report);
+void report_corrupt_metadata(const Subject& subject, std::string_view problem, Report& report);
+std::string drop_metadata_command(const Subject& subject);
 // The partition folders of a broker, compared with their manifests and with the stored metadata.
 void check_partition_folders(const Subject& subject, Report& report);
 // Replaces the file's broker listeners with those of the stored dynamic settings.
@@ -82,6 +89,8 @@ void check_listeners(Subject& subject, Report& report);
 void check_security(Subject& subject, Report& report);
 void check_quorum_settings(const Subject& subject, Report& report);
 void check_quorum(Subject& subject, Report& report);
+// Compares the node's committed metadata with the log of `leader`, which has described its quorum.
+void check_diverged_metadata(const Subject& subject, const ControllerProbe& leader, Report& report);
 void check_brokers(Subject& subject, Report& report);
 // check_health() with the running broker's own credentials.
 void check_health_through_node(const Subject& subject, Report& report);
@@ -108,6 +117,9 @@ void report_incomplete(std::string_view what, const Error& error, const client::
 // Finds the leaders among `topics` at whose log start consumers wait. A partition that cannot be read is no finding.
 void check_log_starts(client::admin::Admin& admin, const std::vector<const client::admin::Topic*>& topics,
                       const UnreachableBrokers& unreachable, Report& report);
+// Finds transactions that are open for longer than `max_timeout_ms`. A partition that cannot be read is no finding.
+void check_hanging_transactions(client::admin::Admin& admin, const client::admin::Topics& topics,
+                                const UnreachableBrokers& unreachable, int64_t max_timeout_ms, Report& report);
 // A running cluster of either program, through its brokers or its controllers.
 void check_cluster(const client::ClusterOptions& options, Report& report);
 

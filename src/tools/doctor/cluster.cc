@@ -36,7 +36,8 @@ struct ClusterNotes {
   std::vector<std::string> topics_with_list;    // of another throttle
   std::vector<std::string> untiered_brokers;
   UnreachableBrokers unreachable;
-  int64_t request_bytes = INT64_MAX;  // the lowest socket.request.max.bytes
+  int64_t request_bytes = INT64_MAX;   // the lowest socket.request.max.bytes
+  int64_t transaction_timeout_ms = 0;  // the highest transaction.max.timeout.ms
 };
 
 std::optional<int64_t> number_of(const client::admin::Settings& settings, std::string_view key) {
@@ -151,6 +152,8 @@ void check_node(Admin& admin, const client::admin::Node& node, ClusterNotes& not
     check_request_size(name, "message.max.bytes", number_of(*described, "message.max.bytes").value_or(0), request_bytes,
                        report);
     notes.request_bytes = std::min(notes.request_bytes, request_bytes);
+    notes.transaction_timeout_ms =
+        std::max(notes.transaction_timeout_ms, number_of(*described, "transaction.max.timeout.ms").value_or(0));
     check_shadowed_min_isr(*described, report);
   }
   config::ConfigMap settings;
@@ -212,6 +215,8 @@ void check_topics(Admin& admin, size_t brokers, ClusterNotes& notes, Report& rep
   }
   stored.report_to(report);
   check_log_starts(admin, deletable, notes.unreachable, report);
+  if (notes.transaction_timeout_ms > 0)
+    check_hanging_transactions(admin, *topics, notes.unreachable, notes.transaction_timeout_ms, report);
   report_tiered_topics(tiered, notes.untiered_brokers, report);
   if (topics->by_name.contains(std::string(catalog::metadata_topic))) check_remote_metadata_settings(admin, report);
 }

@@ -164,11 +164,7 @@ void check_directories(Subject& subject, Report& report) {
         "The metadata was not examined, so the checks that need it were skipped: " + subject.stored.unreadable,
         "Correct that error, and run the doctor again");
   }
-  for (const std::string& corruption : subject.stored.corruption) {
-    report.error("corrupt-metadata", corruption,
-                 "If the other controllers have a leader, replace this node's metadata as "
-                 "doc/operations/runbooks/failed-disk.md describes. Otherwise restore a backup");
-  }
+  for (const std::string& corruption : subject.stored.corruption) report_corrupt_metadata(subject, corruption, report);
   if (subject.config.is_broker) check_stored_settings(subject.stored.image, subject.config, report);
 }
 

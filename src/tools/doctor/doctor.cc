@@ -65,6 +65,7 @@ void examine_node(const Parsed& parsed, const std::optional<client::ClusterOptio
   if (!config) return;
   doctor::Subject subject{environment, arguments.file, std::move(*config), parsed.has("--offline"), timeout};
   check_directories(subject, report);
+  check_metadata_log(subject, report);
   check_partition_folders(subject, report);
   check_inputs_for_owner(subject, report);
   apply_dynamic_listeners(subject, report);

@@ -160,6 +160,8 @@ class QuorumChecks {
     subject_.quorum_members = quorum.current_voters.size() + quorum.observers.size();
     for (const ControllerProbe& leader : leaders_) check_same_quorum(leader);
     check_own_id(quorum);
+    if (!is_split_)
+      check_diverged_metadata(subject_, *std::ranges::max_element(leaders_, {}, &ControllerProbe::epoch), report_);
     std::vector<int32_t> configured;
     configured.reserve(config_.static_voters.size());
     for (const auto& [id, voter] : config_.static_voters) configured.push_back(id.value);
@@ -206,6 +208,7 @@ class QuorumChecks {
       return std::ranges::count(known, voter.replica_id) > 0;
     };
     if (std::ranges::any_of(leader.quorum->current_voters, is_known)) return;
+    is_split_ = true;
     report_.error(
         "split-quorum",
         fmt::format("There are two quorums: one has the voters [{}], and {} leads another with the voters [{}]",
@@ -243,6 +246,7 @@ class QuorumChecks {
   std::map<io::Endpoint, NodeId> voters_;
   std::vector<std::pair<io::Endpoint, Finding>> absent_;
   bool has_wrong_address_ = false;
+  bool is_split_ = false;
   bool has_refusal_ = false;  // A controller that has refused this node may be the leader.
   size_t peers_ = 0;          // addresses of other nodes
   size_t responses_ = 0;

@@ -60,11 +60,16 @@ void check_quorum_settings(const Subject& subject, Report& report) {
                         fmt::format("This broker has node.id {}, which belongs to a controller", config.node_id),
                         "Give the broker an id that no other node has, and format its directories again");
   }
-  report.warning(
-      "not-a-voter",
+  const bool is_only_voter = stored.voters.size() == 1;
+  report.add(
+      is_only_voter ? Severity::error : Severity::warning, "not-a-voter",
       fmt::format("The quorum knows node {} by the directory id {}, but this directory has {}. The node does not vote",
                   config.node_id, own->key.directory, *subject.directory_id),
-      "If the disk was replaced, run kafka-metadata-quorum.sh remove-controller for the old id, then add-controller");
+      is_only_voter ? "No leader can be elected. Restore that directory.id in meta.properties, or stop this node and "
+                      "run: castellan quorum recover --config " +
+                          subject.file
+                    : "If the disk was replaced, run kafka-metadata-quorum.sh remove-controller for the old id, then "
+                      "add-controller");
 }
 
 }  // namespace castellan::cli::doctor

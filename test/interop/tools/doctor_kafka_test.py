@@ -3,6 +3,7 @@
 """`castellan doctor` beside a running Apache Kafka node."""
 
 import sys
+import shutil
 import unittest
 from pathlib import Path
 
@@ -26,6 +27,11 @@ class BesideApacheKafka(DoctorCase):
         broker.properties["controller.quorum.bootstrap.servers"] = controller
         format_node(broker, cluster_id=OTHER_CLUSTER_ID)
         self.assert_finds(broker, "error cluster-id", CLUSTER_ID)
+
+        shutil.rmtree(broker.data)
+        format_node(broker)
+        broker.start().stop()
+        self.assert_sound(broker)  # It compares the broker's metadata with the log of Apache Kafka's leader.
 
 
 if __name__ == "__main__":
