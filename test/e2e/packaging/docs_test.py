@@ -63,6 +63,11 @@ def named_paths(page):
                 yield from without_braces(word.rstrip("/"))
 
 
+def names_of_tests():
+    files = [*(ROOT / "src").rglob("*_test.cc"), *(ROOT / "test").rglob("*_test.py")]
+    return set(re.findall(r"(?:TEST\w*\(\w+,|def)\s+(\w+)", "".join(file.read_text() for file in files)))
+
+
 class Manual(unittest.TestCase):
     maxDiff = None
 
@@ -83,13 +88,24 @@ class Manual(unittest.TestCase):
         self.assertEqual([f"{page.relative_to(ROOT)}: {path}" for page, path in found if not exists(path)], [])
 
     def test_each_place_that_gives_up_data_names_an_existing_test(self):
-        files = [*(ROOT / "src").rglob("*_test.cc"), *(ROOT / "test").rglob("*_test.py")]
-        tests = set(re.findall(r"(?:TEST\w*\(\w+,|def)\s+(\w+)", "".join(file.read_text() for file in files)))
+        tests = names_of_tests()
         page = (ROOT / "doc/internals/giving-up-data.md").read_text()
         rows = [line.split("|") for line in page.splitlines() if ".cc`" in line]
         self.assertGreater(len(rows), 50)
         named = [name.strip(" `") for row in rows for name in row[-2].split(",")]
         self.assertEqual([name for name in named if name not in tests], [])
+
+    def test_each_wait_names_existing_tests_and_findings_of_the_doctor(self):
+        folders = ROOT / "src/tools/doctor", ROOT / "src/metadata/diagnosis"
+        sources = [file for folder in folders for file in folder.iterdir() if not file.stem.endswith("_test")]
+        literals = set(re.findall(r'"([a-z-]+)"', "".join(file.read_text() for file in sources)))
+        documented = set(re.findall(r"`([a-z-]+)`", (ROOT / "doc/reference/tools/doctor.md").read_text()))
+        table = (ROOT / "doc/internals/waits.md").read_text().split("|---|\n")[1].split("\n\n")[0]
+        rows = [line.split("|") for line in table.splitlines() if not line.startswith("| **")]
+        self.assertGreater(len(rows), 50)
+        for column, existing in (-3, names_of_tests()), (-2, literals & documented):
+            named = [name for row in rows for name in re.findall(r"`([^`]+)`", row[column]) or [row[column]]]
+            self.assertEqual([name for name in named if name not in existing], [])
 
     def test_each_page_is_in_an_index(self):
         listed = {target for index in (ROOT / "doc").rglob("README.md") for target, _ in links(index)}
