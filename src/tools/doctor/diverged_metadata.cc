@@ -108,8 +108,8 @@ void check_diverged_metadata(const Subject& subject, const ControllerProbe& lead
   const auto report_divergence = [&](std::string_view problem) {
     report.error("diverged-metadata", problem,
                  "If the controllers run on empty volumes or on the wrong copies, restore their volumes. To continue "
-                 "with the leader's metadata instead, stop this node and run: " +
-                     drop_metadata_command(subject));
+                 "with the leader's metadata instead, stop this node and run " +
+                     drop_metadata_command(subject) + " with the options that its log names after a start");
   };
   io::FileSystem& files = subject.environment.files;
   const std::string folder = io::join(subject.config.metadata_log_dir, quorum::metadata_folder_name);
