@@ -114,8 +114,13 @@ class OperatorTasks {
       take(backups[left - 1], how);
       pause(1500);
     }
-    // As the manual says, such a backup needs an order of the starts, or a command. The quorum's profiles restore it.
-    if (partition_changes(*cluster_.image()) != partition_changes(*before)) return false;
+    // Such a backup needs an order of the starts, or a command (waits.md). The quorum's profiles restore it.
+    const auto has_deleted_later_records = [&](const Backup& backup) {
+      return backup.machine->node().core()->log().start > before->last_offset;
+    };
+    if (partition_changes(*cluster_.image()) != partition_changes(*before) ||
+        std::ranges::any_of(backups, has_deleted_later_records))
+      return false;
     const bool is_snapshot = how == Copy::snapshot;
     begin(is_snapshot ? Feature::restored_snapshots : Feature::restored_copies,
           is_snapshot ? "restores snapshots of all volumes" : "restores copies of the running nodes");
