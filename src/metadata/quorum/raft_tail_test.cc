@@ -177,6 +177,8 @@ TEST_F(RestoredLeader, a_tail_that_a_snapshot_has_replaced_is_refused) {
   take_backup();
   restore_after(seconds(60));
   EXPECT_TRUE(refusal().contains("a snapshot has replaced the records"));
+  ASSERT_TRUE(drop_metadata(replica_disk, survey(), true));
+  expect_to_join();
 }
 
 TEST_F(RestoredLeader, changes_are_listed_and_kept_until_the_operator_drops_them) {
