@@ -84,7 +84,7 @@ Result<void> check_tail_start(io::FileSystem& files, const Survey& survey, Offse
 
 Result<std::string> drop_metadata(io::FileSystem& files, const Survey& survey, bool is_controller) {
   TRY(const auto names, files_to_drop(files, survey.folder, is_controller));
-  TRY(const std::string copy, create_folder_for_dropped_files(files, survey));
+  TRY(std::string copy, create_folder_for_dropped_files(files, survey));
   if (is_controller) TRY_VOID(withhold_vote(files, survey));
   for (const std::string& name : names) TRY_VOID(files.rename(io::join(survey.folder, name), io::join(copy, name)));
   TRY_VOID(files.sync_directory(copy));
@@ -97,7 +97,7 @@ Result<std::string> drop_metadata_tail(io::FileSystem& files, const Survey& surv
                                        WallTime now) {
   TRY(const auto snapshots, log::list_snapshots(files, survey.folder));
   TRY(const auto names, files_to_drop(files, survey.folder, true));
-  TRY(const std::string copy, create_folder_for_dropped_files(files, survey));
+  TRY(std::string copy, create_folder_for_dropped_files(files, survey));
   for (const std::string& name : names) TRY_VOID(copy_file(files, io::join(survey.folder, name), io::join(copy, name)));
   TRY_VOID(files.sync_directory(copy));
   for (const log::SnapshotId id : snapshots) {
