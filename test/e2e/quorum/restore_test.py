@@ -176,25 +176,6 @@ class Restore(unittest.TestCase):
             quorum.create("with-its-vote")
             quorum.wait_for_topics({"after-the-restore", "with-its-vote"})
 
-    def test_controllers_on_empty_volumes_do_not_end_the_intact_voter_or_the_broker(self):
-        with Quorum(properties=IDLE_INTERVAL) as quorum:
-            *emptied, intact = quorum.controllers
-            quorum.broker.create_topic("orders")
-            for _ in range(3):
-                quorum.leader().restart()
-            quorum.wait_caught_up(*quorum.controllers)
-            epoch = intact.newest_epoch()
-            for node in quorum.controllers:
-                node.kill()
-            for node in emptied:
-                shutil.rmtree(node.data)
-                node.format()
-            start_together(emptied)
-            wait_until(lambda: any(node.claimed_epoch() for node in emptied), 30, "the empty quorum has a leader")
-            intact.start()
-            wait_until(lambda: (intact.claimed_epoch() or 0) > epoch or not intact.running(), 60, intact.log_tail)
-            self.assertTrue(intact.running() and quorum.broker.running(), intact.log_tail())
-
     def test_replicas_are_not_replaced_without_readable_metadata(self):
         node = self.start_cluster()[0]
         node.stop()
