@@ -38,7 +38,7 @@ class LostQuorum(unittest.TestCase):
             str(survivor.data), PAGE.run("compare", {"/var/lib/kafka/metadata /mnt/rescued/metadata": survivor.data})
         )
         for flag in ("--dry-run", "--yes"):
-            PAGE.run(flag, {"controller.properties": survivor.write_properties()})
+            PAGE.run(f"controller.properties {flag}", {"controller.properties": survivor.write_properties()})
         survivor.start()
 
     def assert_survivor_leads(self):
