@@ -77,7 +77,8 @@ class ControllersFirst(GuideCase):
         self.writer = Writer(self.cluster, self.cluster.create("orders"), pause=0.2).start()
         first = self.controllers[0]
         self.assertEqual(re.findall(r"(?m)^\w+", self.block("Requirements")), list(self.variables(first)))
-        self.assertIn("Errors: 0.", self.shell(self.block("Requirements", 1), first, check=False))  # It warns of /tmp.
+        report = self.shell(self.block("Requirements", 1), first, check=False)
+        self.assertRegex(report, r"Errors: 0\.|No problems found")  # It warns if the data is under /tmp.
         self.replace_all("castellan", self.block(REPLACE, 2))
         self.crash_the_leader_of_the_partition()
         self.replace_all("kafka", self.block("Go back"))
