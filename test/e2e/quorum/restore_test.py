@@ -14,14 +14,10 @@ from lib import wire  # noqa: E402
 from lib.cluster import Cluster, Writer  # noqa: E402
 from lib.node import Node, wait_until  # noqa: E402
 from lib.quorum import Quorum, committed_offset, offline_command  # noqa: E402
+from lib.runbook import SHORT_TIMEOUTS  # noqa: E402
 from lib.static_quorum import static_quorum  # noqa: E402
 
 IDLE_INTERVAL = {"metadata.max.idle.interval.ms": "50"}
-SHORT_WAITS = {
-    "broker.session.timeout.ms": "4000",
-    "broker.heartbeat.interval.ms": "500",
-    "castellan.unclean.recovery.timeout.ms": "1000",
-}
 UNUSED_BLOCK_TAG = b"\xcf\x86\x01\x00"  # the empty tagged field 17231
 
 
@@ -123,7 +119,7 @@ class Restore(unittest.TestCase):
         self.cluster.ask(lambda connection: connection.create_topic("with-its-vote") == 0)
 
     def test_a_replica_with_records_of_a_lost_leader_epoch_is_replaced(self):
-        *earlier, last = nodes = self.start_cluster(**SHORT_WAITS)
+        *earlier, last = nodes = self.start_cluster(**SHORT_TIMEOUTS)
         self.cluster.ask(lambda connection: connection.create_topic("single", replicas=[[last.node_id]]) == 0)
         last.produce("single", 0, wire.record_batch([(None, b"only copy")]))
         for node in earlier:

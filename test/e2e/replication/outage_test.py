@@ -11,19 +11,14 @@ from lib.cluster import Cluster
 from lib.messages import ask
 from lib.node import Node, wait_until
 from lib.ports import free_ports
-from lib.runbook import TOPIC, Records, Runbook, SeparateRoles, start
+from lib.runbook import SHORT_TIMEOUTS, TOPIC, Records, Runbook, SeparateRoles, start
 
 OFFLINE = Runbook("offline-partitions")
-SHORT_WAITS = {
-    "broker.session.timeout.ms": "4000",
-    "broker.heartbeat.interval.ms": "500",
-    "castellan.unclean.recovery.timeout.ms": "1000",
-}
 
 
 class MissingNode(unittest.TestCase):
     def lose_a_node_in_an_outage(self, missing, min_isr):
-        cluster = self.enterContext(Cluster(properties=SHORT_WAITS))
+        cluster = self.enterContext(Cluster(properties=SHORT_TIMEOUTS))
         records = Records(cluster.nodes, partitions=3, min_isr=min_isr)
         records.write(3)
         records.wait_for_isr(*cluster.nodes)
