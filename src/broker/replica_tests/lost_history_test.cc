@@ -13,6 +13,8 @@ namespace lost_history_test {
 
 constexpr int32_t no_leader = -1;
 
+bool is_stray(const io::DirectoryEntry& entry) { return entry.name.ends_with("-stray"); }
+
 // Broker 1 has one record of t-0, and is down. Broker 2 has the other replica.
 class LostHistory : public testing::Test {
  protected:
@@ -37,10 +39,37 @@ class LostHistory : public testing::Test {
                  0);
     test_->start();
   }
+  // Renames the stray, because each test broker draws the same random names.
+  void restart_with_leader(int32_t leader, const std::vector<int32_t>& isr) {
+    test_.reset();
+    const auto entries = disk_->list("/data").value();
+    const auto stray = std::ranges::find_if(entries, is_stray);
+    ASSERT_NE(stray, entries.end());
+    TestBroker::must(disk_->rename(io::join("/data", stray->name), older_stray_));
+    start_with_leader(leader, isr);
+  }
   void elect(int32_t leader) {
     test_->apply(
         wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .isr = {{leader}}, .leader = leader}, 0);
     test_->publish();
+  }
+  void lose_leader() {
+    test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .leader = no_leader}, 0);
+    test_->publish();
+  }
+  // Copies the folder with its mark, because the tool marks strays too.
+  void add_older_stray() {
+    TestBroker::must(disk_->make_directories(older_stray_));
+    const auto entries = disk_->list("/data/t-0").value();
+    for (const auto& entry : entries) {
+      const auto content = disk_->read_file(io::join("/data/t-0", entry.name)).value();
+      TestBroker::must(disk_->replace_file(io::join(older_stray_, entry.name), content));
+    }
+  }
+  void fail_operation(io::MemoryFileSystem::Operation failing, std::string part) {
+    disk_->fail_when([failing, part = std::move(part)](auto operation, const std::string& path) {
+      return operation == failing && path.contains(part) ? std::optional(ENOSPC) : std::nullopt;
+    });
   }
   const store::Partition& replica() { return *test_->broker->partitions().hosted({TopicId{topic_}, 0}); }
   int64_t log_end() { return replica().offline() ? -1 : replica().log()->log_end_offset(); }
@@ -48,11 +77,12 @@ class LostHistory : public testing::Test {
     EXPECT_EQ(log_end(), 0);
     EXPECT_FALSE(replica().has_lost_history() || disk_->exists(mark_));
     const auto entries = disk_->list("/data").value();
-    EXPECT_EQ(std::ranges::count_if(entries, [](const auto& entry) { return entry.name.ends_with("-stray"); }), 1);
+    EXPECT_EQ(std::ranges::count_if(entries, is_stray), 1);
   }
 
   std::shared_ptr<io::MemoryFileSystem> disk_ = std::make_shared<io::MemoryFileSystem>();
   const std::string mark_ = "/data/t-0/castellan.lost-history";
+  const std::string older_stray_ = "/data/t-0.0123456789abcdef0123456789abcdef-stray";
   Uuid topic_;
   std::optional<TestBroker> test_;
 };
@@ -72,19 +102,64 @@ TEST_F(LostHistory, the_election_of_another_replica_sets_the_folder_aside) {
 
 TEST_F(LostHistory, the_folder_returns_if_that_leader_ends_before_it_has_sent_records) {
   start_with_leader(2, {2});
-  test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .leader = no_leader}, 0);
-  test_->publish();
+  lose_leader();
   EXPECT_EQ(log_end(), 1);
   EXPECT_TRUE(replica().has_lost_history());
   elect(1);
   EXPECT_EQ(log_end(), 1);
 }
 
+TEST_F(LostHistory, the_folder_returns_also_beside_an_older_stray) {
+  add_older_stray();
+  start_with_leader(2, {2});
+  lose_leader();
+  EXPECT_EQ(log_end(), 1);
+  EXPECT_TRUE(disk_->exists(older_stray_));
+}
+
+TEST_F(LostHistory, the_folder_returns_also_after_a_restart_beside_that_leader) {
+  start_with_leader(2, {2});
+  restart_with_leader(2, {2});
+  lose_leader();
+  EXPECT_EQ(log_end(), 1);
+}
+
+TEST_F(LostHistory, the_folder_returns_also_if_that_leader_ends_while_the_broker_is_down) {
+  start_with_leader(2, {2});
+  restart_with_leader(no_leader, {});
+  EXPECT_EQ(log_end(), 1);
+  EXPECT_TRUE(replica().has_lost_history());
+}
+
+TEST_F(LostHistory, the_folder_returns_also_if_the_restored_isr_has_had_the_replica) {
+  start_with_leader(2, {1, 2});
+  restart_with_leader(no_leader, {});
+  EXPECT_EQ(log_end(), 1);
+}
+
+TEST_F(LostHistory, the_replica_is_offline_if_the_older_stray_could_not_be_marked) {
+  add_older_stray();
+  fail_operation(io::MemoryFileSystem::Operation::open, "castellan.superseded");
+  start_with_leader(2, {2});
+  lose_leader();
+  EXPECT_EQ(log_end(), -1) << "an empty log would lose the comparison";
+}
+
+TEST_F(LostHistory, a_folder_that_cannot_be_set_aside_keeps_its_records_and_does_not_follow) {
+  fail_operation(io::MemoryFileSystem::Operation::rename, "/data/t-0");
+  start_with_leader(2, {2});
+  EXPECT_EQ(log_end(), -1);
+  disk_->fail_when(nullptr);
+  start_with_leader(no_leader, {});
+  EXPECT_EQ(log_end(), 1);
+  EXPECT_TRUE(replica().has_lost_history());
+}
+
 TEST_F(LostHistory, the_folder_never_returns_once_the_new_copy_has_been_in_the_isr) {
   start_with_leader(2, {2});
   test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .isr = {{1, 2}}}, 0);
   test_->publish();
-  start_with_leader(no_leader, {});
+  restart_with_leader(no_leader, {});
   expect_replaced();
 }
 

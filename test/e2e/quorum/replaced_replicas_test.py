@@ -54,7 +54,8 @@ class ReplacedReplicas(unittest.TestCase):
         broker.start()
 
     def force_election(self):
-        Runbook("offline-partitions").run("--election-type unclean --topic", {"HOST:PORT": self.brokers[0].bootstrap})
+        broker = next(broker for broker in self.brokers if broker.running())
+        Runbook("offline-partitions").run("--election-type unclean --topic", {"HOST:PORT": broker.bootstrap})
 
     def assert_takes_records(self):
         self.records.assert_all_served()
@@ -64,6 +65,7 @@ class ReplacedReplicas(unittest.TestCase):
         self.assertEqual(len(logs), 1)
 
     def start_later_copy_first(self, end):
+        """Returns the records of the later copy."""
         *earlier, last = self.brokers
         for broker in earlier:
             copy_volume(broker)
@@ -71,6 +73,7 @@ class ReplacedReplicas(unittest.TestCase):
         self.change_leader(4, self.brokers)
         self.records.write(8)
         copy_volume(last)
+        later_values = list(self.records.values[0])
         del self.records.values[0][2:]
         restore(self.quorum.nodes())
         start_together([self.controller, *earlier])
@@ -82,6 +85,7 @@ class ReplacedReplicas(unittest.TestCase):
             end(broker)
         self.follow_named_commands(last)
         start_together(earlier)
+        return later_values
 
     def test_records_from_after_the_restore_win_after_their_brokers_have_crashed(self):
         self.start_later_copy_first(self.quorum.kill)
@@ -89,6 +93,18 @@ class ReplacedReplicas(unittest.TestCase):
         self.force_election()
         self.assert_takes_records()
         self.assertEqual(len(list(self.brokers[2].data.glob("orders-0.*-stray"))), 1)
+
+    def test_unmarked_replicas_without_their_folders_copy_an_elected_marked_log(self):
+        self.records.values[0] = self.start_later_copy_first(self.quorum.kill)
+        self.quorum.wait_for_log("waits for an operator, because broker 103")
+        unmarked = self.brokers[:2]
+        for broker in unmarked:
+            self.quorum.kill(broker)
+        self.force_election()
+        for broker in unmarked:
+            (broker.data / "orders-0").rename(broker.folder / "kept")
+        start_together(unmarked)
+        self.assert_takes_records()
 
     def test_records_from_after_the_restore_win_after_their_brokers_have_stopped(self):
         self.start_later_copy_first(lambda broker: broker.stop())

@@ -62,7 +62,7 @@ class LogManager {
   // records, and a stray has the partition's topic id. That stray then becomes the folder, or the refusal names it.
   // Only at the start, or if may_resume_lost_history (log_manager_strays.cc).
   Placement take_back_stray(const Partition& partition, const image::Partition& metadata, Placement found);
-  // Returns whether the partition has no leader, and its only stray has a lost history. The leader for which that
+  // Returns whether the partition has no leader, and a stray has a lost history. The leader for which that
   // folder was set aside may never have run: a restored controller elects brokers until their sessions end.
   bool may_resume_lost_history(const Partition& partition, const image::Partition& metadata) const;
   // For a new folder. `old`: the partition was in the metadata before this process started.

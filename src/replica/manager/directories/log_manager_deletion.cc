@@ -48,21 +48,6 @@ void LogManager::delete_folders(const Partition& partition, bool may_be_anywhere
   }
 }
 
-void LogManager::set_folder_aside(const Partition& partition) {
-  if (partition.replica().folder() == Replica::Folder::deferred) return delete_folders(partition, false);
-  if (auto* own = directories_.by_path(partition.directory())) --own->partitions;
-  const char* why = partition.has_lost_history() ? "is from before a loss of metadata, and another broker leads"
-                                                 : "was reassigned, and may have missed an election";
-  // A partition that was never opened may lie in any directory.
-  for (const auto& directory : directories_.all()) {
-    if (!directory->online()) continue;
-    const auto folder = directory->state->folder_path(partition.topic_partition());
-    if (context_.files.is_directory(folder) && log::is_partition_folder(context_.files, folder))
-      set_aside(*directory, partition.topic_partition(), why);
-    directory->state->forget_made(partition.id().topic, partition.index());
-  }
-}
-
 // A new folder for the kept records would need space, and a reassignment is how an operator frees a full disk.
 Result<void> LogManager::reduce_to_kept_records(const Partition& partition, Directory& directory, int64_t bytes) {
   const auto name = partition.topic_partition();

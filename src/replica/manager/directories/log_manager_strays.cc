@@ -33,13 +33,36 @@ bool may_have_had_records(io::FileSystem& files, const std::string& folder) {
   return !last || (*last && !log::has_never_had_records(files, folder).value_or(false));
 }
 
+bool has_lost_history(io::FileSystem& files, std::span<const std::string> strays) {
+  return std::ranges::any_of(strays, [&files](const std::string& stray) {
+    return files.exists(io::join(stray, log::lost_history_mark)) && may_have_had_records(files, stray);
+  });
+}
+
 }  // namespace
 
+void LogManager::set_folder_aside(const Partition& partition) {
+  if (partition.replica().folder() == Replica::Folder::deferred) return delete_folders(partition, false);
+  if (auto* own = directories_.by_path(partition.directory())) --own->partitions;
+  const char* why = partition.has_lost_history() ? "is from before a loss of metadata, and another broker leads"
+                                                 : "was reassigned, and may have missed an election";
+  // A partition that was never opened may lie in any directory.
+  for (const auto& directory : directories_.all()) {
+    if (!directory->online()) continue;
+    const auto folder = directory->state->folder_path(partition.topic_partition());
+    if (context_.files.is_directory(folder) && log::is_partition_folder(context_.files, folder)) {
+      // The older strays would not have been taken back beside this folder, so they must not return in its place.
+      if (partition.has_lost_history() && may_have_had_records(context_.files, folder))
+        strays_.supersede_lost_history(partition.topic_partition(), partition.id().topic);
+      set_aside(*directory, partition.topic_partition(), why);
+    }
+    directory->state->forget_made(partition.id().topic, partition.index());
+  }
+}
+
 bool LogManager::may_resume_lost_history(const Partition& partition, const image::Partition& metadata) const {
-  if (metadata.leader() != no_node) return false;
-  std::vector<std::string> strays = strays_.find(partition.topic_partition(), partition.id().topic);
-  std::erase_if(strays, [this](const std::string& path) { return !may_have_had_records(context_.files, path); });
-  return strays.size() == 1 && context_.files.exists(io::join(strays.front(), log::lost_history_mark));
+  return metadata.leader() == no_node &&
+         has_lost_history(context_.files, strays_.find(partition.topic_partition(), partition.id().topic));
 }
 
 LogManager::Placement LogManager::take_back_stray(const Partition& partition, const image::Partition& metadata,
@@ -47,10 +70,10 @@ LogManager::Placement LogManager::take_back_stray(const Partition& partition, co
   const auto name = partition.topic_partition();
   std::vector<std::string> strays = strays_.find(name, partition.id().topic);
   if (strays.empty() || !found.refusal.empty()) return found;
-  // A follower would truncate what an unclean election has lost, and that is why such a stray is kept.
-  if (eligibility_of(context_.node_id, metadata).others_have_records() && !may_resume_lost_history(partition, metadata))
-    return found;
   auto& files = context_.files;
+  const bool resumes_lost_history = metadata.leader() == no_node && has_lost_history(files, strays);
+  // A follower would truncate what an unclean election has lost, and that is why such a stray is kept.
+  if (eligibility_of(context_.node_id, metadata).others_have_records() && !resumes_lost_history) return found;
   if (found.directory && may_have_had_records(files, found.directory->state->folder_path(name))) return found;
   // The folder may be in a directory that is offline.
   if (!found.directory && !choose_directory(partition, metadata.directory_of(context_.node_id), true).directory)
@@ -70,7 +93,9 @@ LogManager::Placement LogManager::take_back_stray(const Partition& partition, co
   const auto had_later_folder = [&](const auto& one) {
     return one->online() && one->state->made(partition.id().topic, partition.index());
   };
-  if (std::ranges::any_of(directories_.all(), had_later_folder)) {
+  // After a restart, that folder can be the empty one that was made for a copy from the other leader.
+  const bool replaces_empty_copy = resumes_lost_history && found.directory != nullptr && metadata.replicas().size() > 1;
+  if (!replaces_empty_copy && std::ranges::any_of(directories_.all(), had_later_folder)) {
     if (metadata.replicas().size() > 1) return found;
     return {.refusal = fmt::format(
                 "its records are lost. The stray {0} has its topic id, but may be an older copy. To continue with it, "

@@ -16,7 +16,7 @@ namespace {
 // A stray with this file is never examined again. The broker may get the partition back and lose it again, and those
 // records say nothing about the older folder.
 constexpr std::string_view kept_stray_file = "castellan.kept";
-// A stray of a lost history with this file is never taken back. Its replica has been in the ISR with other records.
+// A stray of a lost history with this file is never taken back. Its replica has had a later log.
 constexpr std::string_view superseded_stray_file = "castellan.superseded";
 
 }  // namespace

@@ -30,7 +30,7 @@ class Strays {
   // Returns the paths of the strays that have this name and topic id, in the online directories. Omits those
   // that are superseded.
   std::vector<std::string> find(const log::TopicPartition& name, TopicId topic) const;
-  // Records that the replica is in the ISR, so that its strays with a lost history never return. A failure is logged.
+  // Records that the replica has a later log, so that its strays with a lost history never return. A failure is logged.
   void supersede_lost_history(const log::TopicPartition& name, TopicId topic);
   // Gives a stray the name of a live folder in its directory. The caller syncs that directory.
   Result<void> take_back(const std::string& path, const std::string& live_path);

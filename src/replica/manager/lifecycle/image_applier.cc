@@ -89,8 +89,7 @@ void ImageApplier::run(const image_step::InspectFolder& step) { logs_.look_at_fo
 
 // A log with a lost history gives way to another leader, and returns if nothing was copied from that leader.
 bool ImageApplier::needs_other_folder(const Partition& hosted, const image::Partition& metadata) const {
-  const bool is_unused = hosted.replica().folder() == Replica::Folder::recreated && !hosted.offline() &&
-                         hosted.log()->log_end_offset() == 0;
+  const bool is_unused = !hosted.offline() && hosted.log()->log_end_offset() == 0;
   return must_be_replaced(context_, hosted, metadata) || (is_unused && logs_.may_resume_lost_history(hosted, metadata));
 }
 

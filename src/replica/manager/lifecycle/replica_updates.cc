@@ -90,12 +90,12 @@ void ReplicaUpdates::update(const image::Topic& topic, int32_t index, const imag
   // The metadata may be older than the state that the leader and the controller have agreed on since.
   if (!fresh && metadata.partition_epoch() < slot->state().partition_epoch()) return;
   const bool rebuilt = !fresh && partitions_.opener().make_lost_folder(*slot, metadata);
-  if (metadata.leader() != no_node && image::contains(metadata.isr(), context_.node_id) && !slot->offline() &&
-      !slot->replica().is_incomplete() && !begin_archive_wait(context_, *slot, metadata)) {
+  const bool is_in_isr =
+      metadata.leader() != no_node && image::contains(metadata.isr(), context_.node_id) && !slot->offline();
+  if (is_in_isr && !slot->replica().is_incomplete() && !begin_archive_wait(context_, *slot, metadata))
     mark_in_sync(context_, *slot);
-  }
-  if (metadata.leader() != no_node && image::contains(metadata.isr(), context_.node_id) && !slot->offline())
-    logs_.strays().supersede_lost_history(slot->topic_partition(), topic.id);
+  // An ISR from before the open says nothing about a folder that the open has created.
+  if (is_in_isr && !fresh) logs_.strays().supersede_lost_history(slot->topic_partition(), topic.id);
   // The controller elects when it learns of a directory, but from its earlier state. So the report is sent twice.
   const auto assigned = metadata.directory_of(context_.node_id);
   // Images can be skipped, and with them the state in which the directory was lost.
