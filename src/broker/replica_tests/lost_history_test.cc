@@ -137,6 +137,23 @@ TEST_F(LostHistory, the_folder_returns_also_if_the_restored_isr_has_had_the_repl
   EXPECT_EQ(log_end(), 1);
 }
 
+TEST_F(LostHistory, two_old_strays_do_not_keep_a_new_replica_offline) {
+  add_older_stray();
+  test_.emplace(config::ConfigMap{}, disk_);
+  test_->apply(wire::TopicRecord{.name = "t", .topic_id = topic_}, 0);
+  test_->apply(
+      wire::PartitionRecord{.partition_id = 0, .topic_id = topic_, .replicas = {2}, .isr = {2}, .leader = no_leader},
+      0);
+  test_->start();
+  test_->apply(
+      wire::PartitionChangeRecord{
+          .partition_id = 0, .topic_id = topic_, .replicas = {{1, 2}}, .adding_replicas = {{1}}},
+      0);
+  test_->publish();
+  elect(2);
+  EXPECT_EQ(log_end(), 0);
+}
+
 TEST_F(LostHistory, the_replica_is_offline_if_the_older_stray_could_not_be_marked) {
   add_older_stray();
   fail_operation(io::MemoryFileSystem::Operation::open, "castellan.superseded");
