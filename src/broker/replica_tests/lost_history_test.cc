@@ -137,7 +137,7 @@ TEST_F(LostHistory, the_folder_returns_also_if_the_restored_isr_has_had_the_repl
   EXPECT_EQ(log_end(), 1);
 }
 
-TEST_F(LostHistory, two_old_strays_do_not_keep_a_new_replica_offline) {
+TEST_F(LostHistory, a_new_replica_beside_two_strays_is_offline_until_another_broker_leads) {
   add_older_stray();
   test_.emplace(config::ConfigMap{}, disk_);
   test_->apply(wire::TopicRecord{.name = "t", .topic_id = topic_}, 0);
@@ -150,8 +150,19 @@ TEST_F(LostHistory, two_old_strays_do_not_keep_a_new_replica_offline) {
           .partition_id = 0, .topic_id = topic_, .replicas = {{1, 2}}, .adding_replicas = {{1}}},
       0);
   test_->publish();
+  EXPECT_EQ(log_end(), -1) << "an empty log could be elected, although one stray may have the latest records";
   elect(2);
   EXPECT_EQ(log_end(), 0);
+}
+
+TEST_F(LostHistory, a_start_beside_two_strays_keeps_the_replica_offline_until_another_broker_leads) {
+  add_older_stray();
+  TestBroker::must(disk_->rename("/data/t-0", "/data/t-0.fedcba9876543210fedcba9876543210-stray"));
+  start_with_leader(no_leader, {});
+  EXPECT_EQ(log_end(), -1);
+  elect(2);
+  EXPECT_EQ(log_end(), 0);
+  EXPECT_EQ(std::ranges::count_if(disk_->list("/data").value(), is_stray), 2);
 }
 
 TEST_F(LostHistory, the_replica_is_offline_if_the_older_stray_could_not_be_marked) {

@@ -71,7 +71,7 @@ ReplicaActions Replica::step(const Event& event) {
       },
 
       [&](const InSync&) {
-        if (folder_ != Folder::lost && folder_ != Folder::deferred) folder_ = Folder::present;
+        if (!awaits_folder()) folder_ = Folder::present;
       },
       [&](const MatchedLeader& matched) { matched_epoch_ = matched.leader_epoch; },
   };
@@ -88,8 +88,7 @@ void Replica::enter(Phase phase, std::optional<Cause> cause) {
 
 void Replica::check_invariants() const {
   CHECK(cause_.has_value() == (phase_ == Phase::reopening));
-  CHECK(phase_ != Phase::serving || (folder_ != Folder::lost && folder_ != Folder::deferred),
-        "a replica without a folder serves");
+  CHECK(phase_ != Phase::serving || !awaits_folder(), "a replica without a folder serves");
   CHECK(!is_moving_ || phase_ == Phase::serving, "a replica without a log is moved");
   CHECK(recovery_point_ticket_ <= checkpoints_ticket_);
 }

@@ -83,6 +83,9 @@ class Replica {
     // No directory knows of it, as on a new disk, and the partition has no leader. The folder is made when there is
     // one. Until then its absence shows at each start that the replica has lost its log, and is not merely empty.
     deferred,
+    // Several strays have its records, and one may be the latest log. The replica is offline, because an empty log
+    // could be elected in its place. The folder is made when another replica leads without it.
+    ambiguous,
     // It was made again, and the replica has not been in the ISR since.
     recreated,
     // Its log ends below the recovery point, and the replica has not been in the ISR since.
@@ -165,6 +168,9 @@ class Replica {
   }
 
   Folder folder() const { return folder_; }
+  bool awaits_folder() const {
+    return folder_ == Folder::lost || folder_ == Folder::deferred || folder_ == Folder::ambiguous;
+  }
   bool is_sealed() const { return is_sealed_; }
   bool is_moving() const { return is_moving_; }
   // A follower does not fetch meanwhile.
@@ -192,7 +198,7 @@ class Replica {
   Reported last_report_{.now = MonotonicTime{INT64_MIN}};
   int resignations_in_a_row_ = 0;  // for lack of space, each soon after the last
 
-  Folder folder_ = Folder::present;  // Invariant: neither lost nor deferred while it is serving
+  Folder folder_ = Folder::present;  // Invariant: not awaits_folder() while it is serving
   bool is_sealed_ = false;
   uint64_t checkpoints_ticket_ = 0;
   uint64_t recovery_point_ticket_ = 0;  // Invariant: <= checkpoints_ticket_

@@ -54,7 +54,8 @@ class LogManager {
     std::string refusal;  // why the partition must stay offline, if it must
     // The folder's entries, if it is the only one and has the right topic id. They spare the open many file operations.
     std::vector<io::DirectoryEntry> listing;
-    bool was_stray = false;  // The folder may lack records that the replica had.
+    bool was_stray = false;     // The folder may lack records that the replica had.
+    bool is_ambiguous = false;  // The refusal names several strays, and ends when another replica has the records.
   };
   // `assigned` is what the metadata says. The result is empty if no online directory has a folder.
   Result<Placement> find_folder(const Partition& partition, DirectoryId assigned);

@@ -33,16 +33,6 @@ bool may_have_had_records(io::FileSystem& files, const std::string& folder) {
   return !last || (*last && !log::has_never_had_records(files, folder).value_or(false));
 }
 
-bool may_resume(const Context& context, std::vector<std::string> strays, const image::Partition& metadata) {
-  if (metadata.leader() != no_node) return false;
-  std::erase_if(strays, [&context](const std::string& path) { return !may_have_had_records(context.files, path); });
-  // A folder that has given way is the only stray that is not superseded. A new replica need not wait for older ones.
-  if (strays.size() > 1 && image::contains(metadata.adding(), context.node_id)) return false;
-  return std::ranges::any_of(strays, [&context](const std::string& path) {
-    return context.files.exists(io::join(path, log::lost_history_mark));
-  });
-}
-
 }  // namespace
 
 void LogManager::set_folder_aside(const Partition& partition) {
@@ -65,7 +55,11 @@ void LogManager::set_folder_aside(const Partition& partition) {
 }
 
 bool LogManager::may_resume_lost_history(const Partition& partition, const image::Partition& metadata) const {
-  return may_resume(context_, strays_.find(partition.topic_partition(), partition.id().topic), metadata);
+  if (metadata.leader() != no_node) return false;
+  const auto has_lost_history = [&files = context_.files](const std::string& stray) {
+    return files.exists(io::join(stray, log::lost_history_mark)) && may_have_had_records(files, stray);
+  };
+  return std::ranges::any_of(strays_.find(partition.topic_partition(), partition.id().topic), has_lost_history);
 }
 
 LogManager::Placement LogManager::take_back_stray(const Partition& partition, const image::Partition& metadata,
@@ -74,7 +68,7 @@ LogManager::Placement LogManager::take_back_stray(const Partition& partition, co
   std::vector<std::string> strays = strays_.find(name, partition.id().topic);
   if (strays.empty() || !found.refusal.empty()) return found;
   auto& files = context_.files;
-  const bool resumes_lost_history = may_resume(context_, strays, metadata);
+  const bool resumes_lost_history = may_resume_lost_history(partition, metadata);
   // A follower would truncate what an unclean election has lost, and that is why such a stray is kept.
   if (eligibility_of(context_.node_id, metadata).others_have_records() && !resumes_lost_history) return found;
   if (found.directory && may_have_had_records(files, found.directory->state->folder_path(name))) return found;
@@ -90,7 +84,8 @@ LogManager::Placement LogManager::take_back_stray(const Partition& partition, co
   if (strays.size() > 1) {
     return {.refusal = fmt::format("it has no records, but the strays {} have its topic id. Move all but one of them "
                                    "out of the log directories, and restart this broker",
-                                   fmt::join(strays, " and "))};
+                                   fmt::join(strays, " and ")),
+            .is_ambiguous = true};
   }
   // The journal shows a later folder, so the stray may have records that were deleted since.
   const auto had_later_folder = [&](const auto& one) {

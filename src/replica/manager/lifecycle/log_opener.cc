@@ -173,6 +173,7 @@ Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Pa
     found = logs_.take_back_stray(partition, metadata, std::move(found));
   TRY_VOID(check_history(partition, metadata, found));
   if (found.directory) return open(partition, std::move(found), metadata);
+  if (found.is_ambiguous) partition.step(Replica::FolderMissing{Replica::Folder::ambiguous});
   if (!found.refusal.empty()) return refused(found.refusal);
   const auto eligibility = eligibility_of(context_.node_id, metadata);
   const auto note_missing = [&](const partition::MissingFolder& missing) {
