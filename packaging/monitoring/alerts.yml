@@ -86,11 +86,14 @@ groups:
           description: "Its /ready response gives the reason. Remove this rule if metadata.max.idle.interval.ms is 0."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/metadata-stalled.md
 
-      # The second half of each rule for a counter is for an event before the node's first scrape.
+      # The second half of each rule for a counter is for an event before the first scrape of a process.
+      # An event is old only if an earlier scrape of the same process had the same count.
       - alert: CastellanMetadataApplyErrors
         expr: increase(kafka_server_brokermetadatametrics_metadata_apply_error_count[30m]) > 0
           or (kafka_server_brokermetadatametrics_metadata_apply_error_count > 0
-          unless last_over_time(kafka_server_brokermetadatametrics_metadata_apply_error_count[1d] offset 30m))
+          unless (last_over_time(kafka_server_brokermetadatametrics_metadata_apply_error_count[1d] offset 30m)
+          == kafka_server_brokermetadatametrics_metadata_apply_error_count
+          unless on (job, instance) castellan_uptime_seconds < 1800))
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} could not open a log or apply a dynamic setting."
@@ -185,7 +188,9 @@ groups:
       - alert: CastellanUncleanElection
         expr: increase(kafka_controller_controllerstats_uncleanleaderelections_total[30m]) > 0
           or (kafka_controller_controllerstats_uncleanleaderelections_total > 0
-          unless last_over_time(kafka_controller_controllerstats_uncleanleaderelections_total[1d] offset 30m))
+          unless (last_over_time(kafka_controller_controllerstats_uncleanleaderelections_total[1d] offset 30m)
+          == kafka_controller_controllerstats_uncleanleaderelections_total
+          unless on (job, instance) castellan_uptime_seconds < 1800))
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has elected a leader that was not in sync."
@@ -193,7 +198,11 @@ groups:
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/unclean-election.md
 
       - alert: CastellanEmptyReplicaElected
-        expr: increase(castellan_empty_replica_elections_total[30m]) > 0 or (castellan_empty_replica_elections_total > 0 unless last_over_time(castellan_empty_replica_elections_total[1d] offset 30m))
+        expr: increase(castellan_empty_replica_elections_total[30m]) > 0
+          or (castellan_empty_replica_elections_total > 0
+          unless (last_over_time(castellan_empty_replica_elections_total[1d] offset 30m)
+          == castellan_empty_replica_elections_total
+          unless on (job, instance) castellan_uptime_seconds < 1800))
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has elected a leader that has lost its disk."
@@ -201,7 +210,11 @@ groups:
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/unclean-election.md
 
       - alert: CastellanCommittedRecordsTruncated
-        expr: increase(castellan_committed_truncations_total[30m]) > 0 or (castellan_committed_truncations_total > 0 unless last_over_time(castellan_committed_truncations_total[1d] offset 30m))
+        expr: increase(castellan_committed_truncations_total[30m]) > 0
+          or (castellan_committed_truncations_total > 0
+          unless (last_over_time(castellan_committed_truncations_total[1d] offset 30m)
+          == castellan_committed_truncations_total
+          unless on (job, instance) castellan_uptime_seconds < 1800))
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has truncated committed records."

@@ -171,13 +171,39 @@ tests:
   # One failed scrape does not make an old event new.
   - interval: 1m
     input_series:
-      - {series: 'castellan_uptime_seconds{job="a"}', values: 1x200}
+      - {series: 'castellan_uptime_seconds{job="a"}', values: 9000+60x200}
       - {series: 'castellan_committed_truncations_total{job="a"}', values: 1x99 stale 1x99}
       - {series: 'castellan_empty_replica_elections_total{job="a"}', values: 1x99 stale 1x99}
       - {series: 'kafka_controller_controllerstats_uncleanleaderelections_total{job="a"}', values: 1x99 stale 1x99}
       - {series: 'kafka_server_brokermetadatametrics_metadata_apply_error_count{job="a"}', values: 1x99 stale 1x99}
     promql_expr_test:
       - {expr: 'ALERTS{alertname=~".*(Truncated|Elect|ApplyErrors).*"}', eval_time: 130m, exp_samples: []}
+  # An event during two hours without a scrape is new: in a restarted process, also with the old count, and in the same one.
+  - interval: 1m
+    input_series:
+      - {series: 'castellan_uptime_seconds{job="a",instance="first"}', values: 9000+60x60 stale _x120 10+60x60}
+      - {series: 'castellan_committed_truncations_total{job="a",instance="first"}', values: 0x60 stale _x120 1x60}
+      - {series: 'castellan_empty_replica_elections_total{job="a",instance="first"}', values: 0x60 stale _x120 1x60}
+      - {series: 'kafka_controller_controllerstats_uncleanleaderelections_total{job="a",instance="first"}', values: 0x60 stale _x120 1x60}
+      - {series: 'kafka_server_brokermetadatametrics_metadata_apply_error_count{job="a",instance="first"}', values: 0x60 stale _x120 1x60}
+      - {series: 'castellan_uptime_seconds{job="a",instance="again"}', values: 9000+60x60 stale _x120 10+60x60}
+      - {series: 'castellan_committed_truncations_total{job="a",instance="again"}', values: 1x60 stale _x120 1x60}
+      - {series: 'castellan_empty_replica_elections_total{job="a",instance="again"}', values: 1x60 stale _x120 1x60}
+      - {series: 'kafka_controller_controllerstats_uncleanleaderelections_total{job="a",instance="again"}', values: 1x60 stale _x120 1x60}
+      - {series: 'kafka_server_brokermetadatametrics_metadata_apply_error_count{job="a",instance="again"}', values: 1x60 stale _x120 1x60}
+      - {series: 'castellan_uptime_seconds{job="a",instance="unscraped"}', values: 9000+60x60 stale _x120 16320+60x60}
+      - {series: 'castellan_committed_truncations_total{job="a",instance="unscraped"}', values: 0x60 stale _x120 1x60}
+      - {series: 'castellan_empty_replica_elections_total{job="a",instance="unscraped"}', values: 0x60 stale _x120 1x60}
+      - {series: 'kafka_controller_controllerstats_uncleanleaderelections_total{job="a",instance="unscraped"}', values: 0x60 stale _x120 1x60}
+      - {series: 'kafka_server_brokermetadatametrics_metadata_apply_error_count{job="a",instance="unscraped"}', values: 0x60 stale _x120 1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname=~".*(Truncated|Elect|ApplyErrors).*"})
+        eval_time: 190m
+        exp_samples:
+          - {labels: '{instance="first"}', value: 4}
+          - {labels: '{instance="again"}', value: 4}
+          - {labels: '{instance="unscraped"}', value: 4}
+      - {expr: 'ALERTS{alertname=~".*(Truncated|Elect|ApplyErrors).*"}', eval_time: 230m, exp_samples: []}
   # No node has ever been scraped.
   - interval: 1m
     input_series:
