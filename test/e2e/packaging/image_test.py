@@ -125,6 +125,17 @@ class OneContainer(unittest.TestCase):
                 finally:
                     self.kafka.close()
 
+    def test_health_follows_the_voters_of_an_override(self):
+        file, voters = "/etc/kafka/docker/server.properties", "controller.quorum.voters=1@kafka:9093,2@b:9093,3@c:9093"
+        for override in (f"--override {voters}", f"--override={voters}"):
+            with self.subTest(override):
+                format_storage = f"castellan storage format --ignore-formatted -t {CLUSTER_ID} -c {file}"
+                try:
+                    self.kafka.start("bash", "-c", f"{format_storage}; exec kafka-server-start.sh {file} {override}")
+                    wait_until_healthy(self.kafka, "live")
+                finally:
+                    self.kafka.close()
+
     def test_a_file_that_cannot_be_written_over_is_followed_unless_it_is_the_images_example(self):
         self.kafka.start(user="123456:123456").wait_for_log(STARTED).stop()
         defaults = (self.kafka.root / "etc/kafka/docker/server.properties").read_text()
