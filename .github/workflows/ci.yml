@@ -18,7 +18,7 @@ jobs:
   test:
     name: Tests and lint on Debian ${{ matrix.debian }}
     runs-on: ubuntu-latest
-    # Without a cache, the build takes about 15 CPU minutes and the tests 28. clang-tidy then also reads every file.
+    # Without a cache, clang-tidy reads every file. The README has the times of the build and the tests.
     timeout-minutes: 240
     strategy:
       fail-fast: false
