@@ -135,7 +135,8 @@ class Kerberos(unittest.TestCase):
         (self.realm.folder / "parts").mkdir()
         (self.realm.folder / "parts/all.conf").write_text("".join(f"  {line}\n" for line in lines))
         (self.realm.folder / "indented").write_text(f"\tincludedir {self.realm.folder}/parts\n")
-        read_only = ["unshare", "-m", "sh", "-c", 'mount -t tmpfs -o ro none /var/tmp && exec "$@"', "-"]
+        # The checkout and the node's folder ($0) can be in /var/tmp. Both stay visible, and the folder stays writable.
+        mounts = 'mount --bind "$0" "$0" && mount --rbind /var/tmp /var/tmp && mount -o remount,bind,ro /var/tmp'
         need(Privilege.MOUNT_NAMESPACE)
         with Node("castellan", SERVICE_NAME, start=False) as node:
             line = jaas(SERVICE, self.service_keytab)
@@ -143,6 +144,7 @@ class Kerberos(unittest.TestCase):
                 f"127.0.0.1:{listen(node, KERBEROS=('SASL_PLAINTEXT', {'gssapi.sasl.jaas.config': line}))['KERBEROS']}"
             )
             node.format()
+            read_only = ["unshare", "-m", "sh", "-c", f'{mounts} && exec "$@"', str(node.folder)]
             node.start(prefix=[*read_only, "env", f"KAFKA_OPTS=-Djava.security.krb5.conf={self.realm.folder}/indented"])
             self.assert_prints(self.topics(jaas("alice", self.alice)), "")
 
