@@ -70,6 +70,17 @@ def wait_until(condition, timeout, what, interval=0.02):
         time.sleep(pause_after(waited, interval))
 
 
+def pause_process(pid):
+    """Sends SIGSTOP to a process that need not be our child, and waits until all its threads have stopped."""
+    def has_stopped(thread):
+        try:
+            return "State:\tT" in (thread / "status").read_text()
+        except (FileNotFoundError, ProcessLookupError):  # The thread has ended.
+            return True
+    os.kill(pid, signal.SIGSTOP)
+    wait_until(lambda: all(map(has_stopped, Path(f"/proc/{pid}/task").iterdir())), 60, f"process {pid} has stopped")
+
+
 def produce_by(connection, topic, partition, batch, timeout=30):
     """As Node.produce, by a connection that is there already."""
     def attempt():

@@ -2,9 +2,7 @@
 # Castellan authors
 """The container image, built from the program under test, started as compose files and Testcontainers start it."""
 
-import os
 import re
-import signal
 import sys
 import tempfile
 import time
@@ -15,7 +13,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import containers, secure
 from lib.licence import assert_licence_in
-from lib.node import CLUSTER_ID, wait_until
+from lib.node import CLUSTER_ID, pause_process, wait_until
 
 STARTED, RUNNING = "Kafka Server started", "Transitioning from RECOVERY to RUNNING"
 
@@ -279,7 +277,7 @@ class Clusters(unittest.TestCase):
             network[name].wait_for_log(STARTED)
             wait_until(lambda name=name: network[name].execute("castellan-health", "ready")[0] == 0, 60, first.log)
         first.write_and_read("kafka-3:19092")
-        os.kill(first.first_process(), signal.SIGSTOP)
+        pause_process(first.first_process())
         self.assertEqual(first.execute("castellan-health", "live"), (1, "not live: no answer within 5 s\n"))
 
     def test_a_broker_finds_a_controller_whose_name_appears_later(self):

@@ -2,8 +2,6 @@
 # Castellan authors
 """`castellan dev`: the commands of --control, the logs, the summary, and the settings of topics and groups."""
 
-import os
-import signal
 import subprocess
 import sys
 import unittest
@@ -12,6 +10,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.dev import BATCH, RECORDS, DevCase
 from lib.messages import ask
+from lib.node import pause_process
 from lib.paths import castellan_binary
 
 SMALL = "--override", "offsets.topic.num.partitions=3"
@@ -61,7 +60,7 @@ class Control(DevCase):
 
     def test_a_failed_command_has_an_error_and_the_next_one_works(self):
         dev = self.start("--control", "--timeout", "5s", *SMALL)
-        os.kill(dev.ready["nodes"][0]["pid"], signal.SIGSTOP)
+        pause_process(dev.ready["nodes"][0]["pid"])
         self.assertIn("node 1 has not stopped after 5 s", dev.execute("stop 1")["error"])
         dev.execute("kill 1")
         Path(dev.ready["dataFolder"], "log/meta.properties").write_text("damaged")

@@ -15,7 +15,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.dev import BATCH, RECORDS, DevCase, port_of
 from lib.messages import ask
-from lib.node import free_ports, wait_until
+from lib.node import free_ports, pause_process, wait_until
 from lib.paths import ROOT, castellan_binary
 
 
@@ -142,7 +142,7 @@ class Stopping(DevCase):
         dev = self.start()
         node = dev.ready["nodes"][0]
         report = ["CHECK failed: the reason", "Stack trace:", *(f"  #{frame} castellan" for frame in range(64))]
-        os.kill(node["pid"], signal.SIGSTOP)
+        pause_process(node["pid"])
         with open(node["log"], "a") as log:
             log.write("\n".join(["an early line", *["a later line"] * 100, *report, ""]))
         os.kill(node["pid"], signal.SIGVTALRM)  # the node prints no report of its own for this signal
@@ -161,7 +161,7 @@ class Stopping(DevCase):
 
     def test_a_second_signal_kills_a_node_that_does_not_stop(self):
         dev = self.start("--data", self.data)
-        os.kill(dev.ready["nodes"][0]["pid"], signal.SIGSTOP)
+        pause_process(dev.ready["nodes"][0]["pid"])
         wait_until(lambda: dev.process.terminate() or dev.process.poll() is not None, 60, "it has ended")
         self.assertEqual(dev.wait(), (1, "", "castellan dev: node 1 was killed by signal 9\n"))
 
