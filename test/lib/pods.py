@@ -162,7 +162,7 @@ class Pod(threading.Thread):
             for volume in self.spec.get("volumes", []) if turn % 4 == 0 else []:
                 with contextlib.suppress(ApiError):  # the kubelet keeps the files of a deleted object
                     self.refresh(volume)
-            if is_main and (not self.ready or turn % 4 == 0):
+            if is_main and (not self.ready or turn % 4 == 0) and self.has_entered_image():
                 started = started or self.probe(container, "startupProbe") and self.probe(container, "livenessProbe")
                 if (ready := started and self.probe(container, "readinessProbe")) != self.ready:
                     self.report("Running", ready)
@@ -229,6 +229,12 @@ class Pod(threading.Thread):
 
     def first_process(self):
         return int(Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text())
+
+    def has_entered_image(self):
+        """Returns whether the container's mounts are complete. A container without probes is not ready before that."""
+        with contextlib.suppress(OSError, ValueError):  # The first process does not exist yet, or has ended.
+            return Path(f"/proc/{self.first_process()}/root").samefile(self.kubelet.image.root)
+        return False
 
     def terminate(self):
         self.ready, self.terminated_at = False, time.monotonic()
