@@ -39,7 +39,8 @@ def unit(program: Path, timeout_s: float, emulator: Sequence[Path] = ()) -> Job:
             for test in suite["testsuite"]:
                 name = f"{program.name} {suite['name']}.{test['name']}"
                 if test.get("result") == "SKIPPED":
-                    reasons = [reason["failure"].splitlines()[-1] for reason in test.get("skipped", [])]
+                    # GoogleTest 1.12 reports no reason. Later versions report the source line, and then the reason.
+                    reasons = [one["message"].partition("\n")[2].strip() for one in test.get("skipped", [])]
                     tally.skip(name, "; ".join(reasons) or "skipped")
                 elif test.get("failures"):
                     tally.fail(name)
