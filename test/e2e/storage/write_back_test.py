@@ -2,6 +2,7 @@
 # Castellan authors
 """What a log has filled is on its way to the disk long before the kernel would send it, which is after 30 s."""
 
+import ctypes
 import fcntl
 import struct
 import subprocess
@@ -16,6 +17,7 @@ from lib.paths import castellan_binary, skip  # noqa: E402
 
 PIECE = 4 << 20
 FS_IOC_FIEMAP, FIEMAP_EXTENT_DELALLOC = 0xC020660B, 4
+SYNC_FILE_RANGE_WRITE_AND_WAIT = 7
 HEADER, EXTENT, MAX_EXTENTS = struct.Struct("QQIIII"), struct.Struct("QQQ16xI12x"), 4096
 
 
@@ -31,6 +33,13 @@ def only_in_memory(path, length):
     return any(flags & FIEMAP_EXTENT_DELALLOC for *_, flags in EXTENT.iter_unpack(extents))
 
 
+def write_back(path):
+    """Calls sync_file_range for the whole file, and waits for the writes."""
+    with path.open("rb") as file:
+        zero = ctypes.c_int64(0)
+        assert ctypes.CDLL(None).sync_file_range(file.fileno(), zero, zero, SYNC_FILE_RANGE_WRITE_AND_WAIT) == 0
+
+
 class WriteBack(unittest.TestCase):
     def test_leader_and_followers_send_whole_pieces_to_the_disk(self):
         with Cluster() as cluster:
@@ -38,6 +47,9 @@ class WriteBack(unittest.TestCase):
             probe.write_bytes(bytes(PIECE))
             if not only_in_memory(probe, PIECE):
                 skip("this file system places what is written at once")
+            write_back(probe)
+            if only_in_memory(probe, PIECE):
+                skip("this file system ignores sync_file_range, as overlayfs does")
             cluster.create("t")
             cluster.wait_in_sync("t")
             load = ["--topic", "t", "--num-records", "10000", "--record-size", "1000", "--throughput", "-1"]
