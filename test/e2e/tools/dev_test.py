@@ -2,7 +2,6 @@
 # Castellan authors
 """`castellan dev`: readiness, ports, data folders, and what remains after each kind of stop."""
 
-import contextlib
 import os
 import signal
 import socket
@@ -146,8 +145,7 @@ class Stopping(DevCase):
         with open(node["log"], "a") as log:
             log.write("\n".join(["an early line", *["a later line"] * 100, *report, ""]))
         os.kill(node["pid"], signal.SIGVTALRM)  # the node prints no report of its own for this signal
-        with contextlib.suppress(ProcessLookupError):  # That signal may have ended it before it had stopped.
-            os.kill(node["pid"], signal.SIGCONT)
+        os.kill(node["pid"], signal.SIGCONT)
         code, _, errors = dev.wait()
         self.assertEqual(code, 1)
         self.assertIn("\n  ".join(["a later line", *report]), errors)
