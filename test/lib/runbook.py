@@ -32,7 +32,7 @@ TOPIC = "orders"
 class Runbook:
     def __init__(self, name: str) -> None:
         text = (RUNBOOKS / f"{name}.md").read_text()
-        self.commands = re.findall(r"(?m)^ {4,}((?:castellan|find|rm|kafka-\S+) .*)", text)
+        self.commands = re.findall(r"(?m)^ {4,}((?:castellan|find|mv|rm|kafka-\S+) .*)", text)
 
     def run(self, words: str, values: dict[str, object]) -> str:
         """Returns the output. `values` replace the page's placeholders and example names."""

@@ -73,6 +73,7 @@ class LostHistory : public testing::Test {
   }
   const store::Partition& replica() { return *test_->broker->partitions().hosted({TopicId{topic_}, 0}); }
   int64_t log_end() { return replica().offline() ? -1 : replica().log()->log_end_offset(); }
+  bool reports_stray() { return test_->broker->partitions().logs().has_unreplaced_stray(replica()); }
   void expect_replaced() {
     EXPECT_EQ(log_end(), 0);
     EXPECT_FALSE(replica().has_lost_history() || disk_->exists(mark_));
@@ -189,6 +190,22 @@ TEST_F(LostHistory, the_folder_never_returns_once_the_new_copy_has_been_in_the_i
   test_->publish();
   restart_with_leader(no_leader, {});
   expect_replaced();
+}
+
+TEST_F(LostHistory, the_stray_is_reported_until_the_new_copy_has_been_in_the_isr) {
+  start_with_leader(2, {2});
+  EXPECT_TRUE(reports_stray());
+  test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .isr = {{1, 2}}}, 0);
+  test_->publish();
+  elect(2);
+  EXPECT_FALSE(reports_stray());
+}
+
+TEST_F(LostHistory, the_last_leader_reports_no_stray_that_an_earlier_release_has_left) {
+  TestBroker::must(disk_->remove(mark_));
+  add_older_stray();
+  start_with_leader(no_leader, {1});
+  EXPECT_FALSE(reports_stray());
 }
 
 TEST_F(LostHistory, an_elected_replica_keeps_its_log_also_as_a_follower) {

@@ -53,6 +53,7 @@ class LogComparison {
         best = unknown;
       }
     }
+    if (const Candidate* hidden = first_with_needed_stray()) return {Action::wait_for_operator, hidden->id};
     if (!best) return {};
     if (!best->is_electable) return {Action::wait, best->id};
     if (const Candidate* late = first({pending}); late && input_.waited < input_.timeout * timeouts_for_pending_report)
@@ -180,6 +181,15 @@ class LogComparison {
   const Candidate* first_that_may_return() const {
     const auto found = std::ranges::find_if(
         input_.candidates, [](const Candidate& each) { return each.state == absent && !each.is_unregistered; });
+    return found == input_.candidates.end() ? nullptr : &*found;
+  }
+
+  // A broker replaces a stray by a copy of a leader's log, so the last leader's log makes the stray unnecessary.
+  // A broker whose replica is offline has not made that choice.
+  const Candidate* first_with_needed_stray() const {
+    const auto found = std::ranges::find_if(input_.candidates, [this](const Candidate& each) {
+      return each.has_stray && (each.state == absent || !has_last_leaders_log());
+    });
     return found == input_.candidates.end() ? nullptr : &*found;
   }
 

@@ -35,6 +35,7 @@ struct Candidate {
   bool is_damaged = false;
   bool is_electable = false;     // its broker is unfenced, and can serve the replica
   bool is_unregistered = false;  // an operator has taken its broker out of the cluster
+  bool has_stray = false;        // its broker has an earlier folder, whose records no report shows
 };
 
 enum class RecoveryMode : uint8_t {

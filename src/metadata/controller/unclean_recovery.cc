@@ -107,14 +107,16 @@ Candidate UncleanRecovery::candidate(const Context& context, const Leaderless& k
     return {.id = id, .state = has_session ? pending : absent};
   }
   const wire::LogReport& log = found->second.log;
-  if (log.condition == wire::LogCondition::replaced) return {.id = id, .state = replaced};
-  if (log.condition == wire::LogCondition::offline) return {.id = id, .state = absent};
-  // The broker is about to assign the replica to its directory, or to report that this has failed.
-  if (!broker->has_online_directory(assigned_directory(partition, id))) return {.id = id, .state = absent};
+  const bool has_stray = log.history.has_stray;
+  if (log.condition == wire::LogCondition::replaced) return {.id = id, .state = replaced, .has_stray = has_stray};
+  // Without an online directory, the broker is about to assign the replica to one, or to report that this has failed.
+  if (log.condition == wire::LogCondition::offline || !broker->has_online_directory(assigned_directory(partition, id)))
+    return {.id = id, .state = absent, .has_stray = has_stray};
   return {.id = id,
           .state = reported,
           .log = {log.end, log.history},
-          .is_damaged = log.condition == wire::LogCondition::damaged};
+          .is_damaged = log.condition == wire::LogCondition::damaged,
+          .has_stray = has_stray};
 }
 
 NodeId UncleanRecovery::choose_leader(const Context& context, const image::Topic& topic, const PartitionKey& key,
@@ -151,14 +153,18 @@ void UncleanRecovery::note(std::string_view topic, int32_t index, const Comparis
   std::string text = fmt::format("Unclean recovery of {}-{} {}{}", topic, index, verdict_text(verdict),
                                  elects_empty ? ", which has no records" : "");
   const char* separator = ":";
-  for (const Candidate& each : comparison.candidates)
-    text += fmt::format("{} replica {} {}", std::exchange(separator, ";"), each.id, candidate_text(each));
+  for (const Candidate& each : comparison.candidates) {
+    text += fmt::format("{} replica {} {}{}", std::exchange(separator, ";"), each.id, candidate_text(each),
+                        each.has_stray ? ", beside a stray" : "");
+  }
   if (verdict.action == Verdict::Action::wait || verdict.action == Verdict::Action::wait_for_operator) {
     text += fmt::format(
         ". To continue without the records that only broker {} has, run kafka-leader-election.sh "
         "--election-type unclean --topic {} --partition {}",
         verdict.broker, topic, index);
   }
+  if (!elects && chosen->has_stray)
+    text += ". To keep the records of its stray, follow doc/operations/runbooks/stray-replicas.md instead";
   if (verdict.action == Verdict::Action::wait_for_operator && chosen->log.history.is_lost) {
     text +=
         ". That can be the wrong choice after a loss of metadata: see doc/operations/runbooks/offline-partitions.md "

@@ -13,8 +13,14 @@ namespace castellan::wire {
 
 namespace {
 
-// A lost history is also incomplete, which is all that release 1.1.0 reads from this value.
+// These logs are also incomplete, which is all that release 1.1.0 reads from the values.
 constexpr int8_t lost_history = 2;
+constexpr int8_t beside_stray = 3;
+
+int8_t incomplete_value(const LogHistory& history) {
+  if (history.is_lost) return lost_history;
+  return history.has_stray ? beside_stray : static_cast<int8_t>(history.is_incomplete);
+}
 
 bool read_log_history(Reader& reader, LogReport& report) {
   LogHistory& history = report.history;
@@ -24,6 +30,7 @@ bool read_log_history(Reader& reader, LogReport& report) {
     return false;
   history.is_incomplete = is_incomplete != 0;
   history.is_lost = is_incomplete == lost_history;
+  history.has_stray = is_incomplete == beside_stray;
   history.earlier_epochs.resize(static_cast<uint8_t>(count));
   for (EpochStart& start : history.earlier_epochs) {
     if (!reader.get(start.epoch) || !reader.get(start.offset)) return false;
@@ -51,7 +58,7 @@ RawTaggedField encode_log_histories(std::span<const LogReport> reports) {
   Writer writer;
   for (const LogReport& report : reports) {
     CHECK(report.history.earlier_epochs.size() <= LogHistory::max_epochs);
-    writer.put(report.history.is_lost ? lost_history : static_cast<int8_t>(report.history.is_incomplete));
+    writer.put(incomplete_value(report.history));
     writer.put(report.history.high_watermark);
     writer.put(static_cast<int8_t>(report.history.earlier_epochs.size()));
     for (const EpochStart& start : report.history.earlier_epochs) {

@@ -56,6 +56,15 @@ TEST(LogReports, a_lost_history_is_incomplete_too) {
   EXPECT_EQ(decode_log_reports(fields).value(), reports);
 }
 
+TEST(LogReports, a_log_beside_a_stray_is_incomplete_too) {
+  std::vector reports{sample};
+  reports[0].history.has_stray = true;
+  const std::vector fields{encode_log_reports(reports), encode_log_histories(reports)};
+  EXPECT_EQ(fields[1].bytes[0], 3);
+  reports[0].history.is_incomplete = true;
+  EXPECT_EQ(decode_log_reports(fields).value(), reports);
+}
+
 TEST(LogReports, a_malformed_history_is_refused) {
   constexpr size_t count_at = 9;
   std::vector histories(5, encode_log_histories({&sample, 1}));

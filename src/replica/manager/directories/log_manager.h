@@ -66,6 +66,8 @@ class LogManager {
   // Returns whether the partition has no leader, and a stray has a lost history. The leader for which that
   // folder was set aside may never have run: a restored controller elects brokers until their sessions end.
   bool may_resume_lost_history(const Partition& partition, const image::Partition& metadata) const;
+  // Returns whether a stray may have records that the replica lacks, because no later log has been in the ISR.
+  bool has_unreplaced_stray(const Partition& partition) const;
   // For a new folder. `old`: the partition was in the metadata before this process started.
   Placement choose_directory(const Partition& partition, DirectoryId assigned, bool old);
   // For a replica that this broker does not have yet. It is not kept over a restart.

@@ -33,6 +33,10 @@ bool may_have_had_records(io::FileSystem& files, const std::string& folder) {
   return !last || (*last && !log::has_never_had_records(files, folder).value_or(false));
 }
 
+bool may_have_only_copy(io::FileSystem& files, const Strays::Found& stray) {
+  return !stray.is_superseded && may_have_had_records(files, stray.path);
+}
+
 }  // namespace
 
 void LogManager::set_folder_aside(const Partition& partition) {
@@ -47,7 +51,7 @@ void LogManager::set_folder_aside(const Partition& partition) {
     if (context_.files.is_directory(folder) && log::is_partition_folder(context_.files, folder)) {
       // The older strays would not have been taken back beside this folder, so they must not return in its place.
       if (partition.has_lost_history() && may_have_had_records(context_.files, folder))
-        strays_.supersede_lost_history(partition.topic_partition(), partition.id().topic);
+        strays_.supersede(partition.topic_partition(), partition.id().topic);
       set_aside(*directory, partition.topic_partition(), why);
     }
     directory->state->forget_made(partition.id().topic, partition.index());
@@ -56,16 +60,28 @@ void LogManager::set_folder_aside(const Partition& partition) {
 
 bool LogManager::may_resume_lost_history(const Partition& partition, const image::Partition& metadata) const {
   if (metadata.leader() != no_node) return false;
-  const auto has_lost_history = [&files = context_.files](const std::string& stray) {
-    return files.exists(io::join(stray, log::lost_history_mark)) && may_have_had_records(files, stray);
-  };
-  return std::ranges::any_of(strays_.find(partition.topic_partition(), partition.id().topic), has_lost_history);
+  return std::ranges::any_of(
+      strays_.find(partition.topic_partition(), partition.id().topic),
+      [this](const auto& stray) { return stray.has_lost_history && may_have_only_copy(context_.files, stray); });
+}
+
+bool LogManager::has_unreplaced_stray(const Partition& partition) const {
+  // The log of the last leader has been in the ISR, although an earlier release has not recorded that in the strays.
+  const image::Partition& metadata = partition.metadata();
+  const bool has_led_last =
+      image::contains(metadata.isr(), context_.node_id) || image::contains(metadata.last_known_elr(), context_.node_id);
+  if (has_led_last && !partition.offline()) return false;
+  return std::ranges::any_of(strays_.find(partition.topic_partition(), partition.id().topic),
+                             [this](const auto& stray) { return may_have_only_copy(context_.files, stray); });
 }
 
 LogManager::Placement LogManager::take_back_stray(const Partition& partition, const image::Partition& metadata,
                                                   Placement found) {
   const auto name = partition.topic_partition();
-  std::vector<std::string> strays = strays_.find(name, partition.id().topic);
+  std::vector<std::string> strays;
+  for (const Strays::Found& stray : strays_.find(name, partition.id().topic)) {
+    if (!stray.has_lost_history || !stray.is_superseded) strays.push_back(stray.path);
+  }
   if (strays.empty() || !found.refusal.empty()) return found;
   auto& files = context_.files;
   const bool resumes_lost_history = may_resume_lost_history(partition, metadata);

@@ -16,7 +16,7 @@ namespace {
 // A stray with this file is never examined again. The broker may get the partition back and lose it again, and those
 // records say nothing about the older folder.
 constexpr std::string_view kept_stray_file = "castellan.kept";
-// A stray of a lost history with this file is never taken back. Its replica has had a later log.
+// A later log has replaced a stray with this file. No election waits for it, and a lost history never returns.
 constexpr std::string_view superseded_stray_file = "castellan.superseded";
 
 }  // namespace
@@ -35,26 +35,31 @@ void Strays::add(const LogDirectories::Directory& directory, const log::TopicPar
   unexamined_.push_back(path);
 }
 
-std::vector<std::string> Strays::find(const log::TopicPartition& name, TopicId topic) const {
-  std::vector<std::string> paths;
-  if (strays_.empty()) return paths;
+std::vector<Strays::Found> Strays::find(const log::TopicPartition& name, TopicId topic) const {
+  std::vector<Found> found;
+  if (strays_.empty()) return found;
+  io::FileSystem& files = context_.files;
   const std::string folder = log::folder_name(name, log::FolderKind::stray);
   for (const auto& directory : directories_.all()) {
     if (!directory->online()) continue;
     const std::string prefix = io::join(directory->path, folder.substr(0, folder.rfind('.') + 1));
     for (auto at = strays_.lower_bound(prefix); at != strays_.end() && at->first.starts_with(prefix); ++at) {
-      const bool has_id = log::read_partition_metadata(context_.files, at->first).value_or(std::nullopt) == topic;
-      const bool is_superseded = context_.files.exists(io::join(at->first, superseded_stray_file));
-      if (has_id && at->second.name.partition == name.partition && !is_superseded) paths.push_back(at->first);
+      const auto& [path, stray] = *at;
+      if (stray.name.partition != name.partition) continue;
+      if (log::read_partition_metadata(files, path).value_or(std::nullopt) != topic) continue;
+      found.push_back({.path = path,
+                       .has_lost_history = files.exists(io::join(path, log::lost_history_mark)),
+                       .is_superseded = files.exists(io::join(path, superseded_stray_file))});
     }
   }
-  return paths;
+  return found;
 }
 
-void Strays::supersede_lost_history(const log::TopicPartition& name, TopicId topic) {
+void Strays::supersede(const log::TopicPartition& name, TopicId topic) {
   io::FileSystem& files = context_.files;
-  for (const std::string& path : find(name, topic)) {
-    if (!files.exists(io::join(path, log::lost_history_mark))) continue;
+  for (const Found& stray : find(name, topic)) {
+    if (stray.is_superseded) continue;
+    const std::string& path = stray.path;
     if (const auto created = files.open(io::join(path, superseded_stray_file), io::OpenMode::create); !created)
       logging::server.warn("{}", created.error().message);
     context_.workers_for(path, DiskWork::background_sync).run([&files, path] {

@@ -20,6 +20,12 @@ namespace castellan::store {
 
 class Strays {
  public:
+  struct Found {
+    std::string path;
+    bool has_lost_history = false;
+    bool is_superseded = false;
+  };
+
   Strays(Context& context, LogDirectories& directories, FileRemover& remover, KeptRecords& kept)
       : context_(context), directories_(directories), remover_(remover), kept_(kept) {}
 
@@ -27,11 +33,10 @@ class Strays {
   void set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& why);
   // A folder that has the suffix already.
   void add(const LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& path);
-  // Returns the paths of the strays that have this name and topic id, in the online directories. Omits those
-  // that are superseded.
-  std::vector<std::string> find(const log::TopicPartition& name, TopicId topic) const;
-  // Records that the replica has a later log, so that its strays with a lost history never return. A failure is logged.
-  void supersede_lost_history(const log::TopicPartition& name, TopicId topic);
+  // Returns the strays that have this name and topic id, in the online directories.
+  std::vector<Found> find(const log::TopicPartition& name, TopicId topic) const;
+  // Records in those strays that a later log of the replica has replaced them. A failure is logged.
+  void supersede(const log::TopicPartition& name, TopicId topic);
   // Gives a stray the name of a live folder in its directory. The caller syncs that directory.
   Result<void> take_back(const std::string& path, const std::string& live_path);
   // Looks for the deletion of those that are new since the last call. The image must be current.

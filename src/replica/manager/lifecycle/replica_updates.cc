@@ -95,7 +95,7 @@ void ReplicaUpdates::update(const image::Topic& topic, int32_t index, const imag
   if (is_in_isr && !slot->replica().is_incomplete() && !begin_archive_wait(context_, *slot, metadata))
     mark_in_sync(context_, *slot);
   // An ISR from before the open says nothing about a folder that the open has created.
-  if (is_in_isr && !fresh) logs_.strays().supersede_lost_history(slot->topic_partition(), topic.id);
+  if (is_in_isr && !fresh) logs_.strays().supersede(slot->topic_partition(), topic.id);
   // The controller elects when it learns of a directory, but from its earlier state. So the report is sent twice.
   const auto assigned = metadata.directory_of(context_.node_id);
   // Images can be skipped, and with them the state in which the directory was lost.
