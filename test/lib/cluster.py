@@ -182,6 +182,7 @@ class Writer(threading.Thread):
         self.acknowledged = []  # (number, offset, when)
         self.errors = {}
         self.going = True
+        self.finishing = False
         self.problem = None
         self.producer = cluster.ask(lambda c: c.init_producer_id(), what="a producer id")
 
@@ -193,7 +194,7 @@ class Writer(threading.Thread):
     def run(self):
         connection, number = None, 0
         try:
-            while self.going or number > len(self.acknowledged):
+            while self.going:
                 if self.pause:
                     time.sleep(self.pause)
                 try:
@@ -206,6 +207,8 @@ class Writer(threading.Thread):
                 if error in (0, DUPLICATE_SEQUENCE):
                     self.acknowledged.append((number, offset, time.monotonic()))
                     number += 1
+                    if self.finishing:
+                        break
                     continue
                 self.errors[error] = self.errors.get(error, 0) + 1
                 assert isinstance(error, str) or error in AGAIN, f"record {number}: error {error}"
@@ -230,6 +233,13 @@ class Writer(threading.Thread):
         return wait_until(
             after, timeout, lambda: f"a record is acknowledged again; errors {self.errors}", interval=0.001
         )
+
+    def finish(self):
+        """Stops after the next acknowledgement. After stop(), the log can end with a record that has none."""
+        self.finishing = True
+        self.join(60)
+        assert not self.is_alive(), f"no record is acknowledged; errors {self.errors}"
+        self.stop()
 
     def stop(self):
         self.going = False

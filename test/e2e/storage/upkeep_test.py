@@ -135,12 +135,12 @@ class Upkeep(unittest.TestCase):
                     node = self.chance.choice(cluster.nodes)
                     self.chance.choice([node.kill, node.stop])()
                     node.start(prefix=self.prefix(node))
+                writer.finish()
             finally:
                 self.stopping.set()
                 writer.going = False
         for task in scratching:
             task.result()
-        writer.stop()
         cluster.wait_all_in_sync()
         self.assert_no_alarm()
         self.assertTrue(any("compacted kept-0" in node.log_text() for node in cluster.nodes))

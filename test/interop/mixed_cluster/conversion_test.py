@@ -113,7 +113,7 @@ class Conversion(unittest.TestCase):
         print(f"transactions: {self.traffic.check()}", file=sys.stderr)
         rounds.stop()
         for writer in self.writers:
-            writer.stop()
+            writer.finish()
         print(f"{rounds.check()} records of librdkafka", file=sys.stderr)
         self.check_reader([writer.check() for writer in orders])
         self.check_latest(latest[0])
