@@ -13,6 +13,7 @@ import unittest
 from interop.mixed_cluster.migration_guide_test import GuideCase
 from lib import maven
 from lib.cluster import Cluster, Writer
+from lib.node import wait_until
 from lib.paths import ROOT
 
 REPLACE = "Replace the controllers"
@@ -40,13 +41,20 @@ class ControllersFirst(GuideCase):
             node.properties["controller.quorum.bootstrap.servers"] = ",".join(addresses.values())
             node.initial = [] if is_broker else ["--initial-controllers", voters]
             node.format()
-        for node in everything.nodes:
+        for node in self.controllers:
+            node.start(wait=False)
+        # A broker exits if it cannot register within a minute, and five JVMs can start slowly on a busy machine.
+        wait_until(lambda: any(node.claimed_epoch() for node in self.controllers), 300, self.controller_logs)
+        for node in brokers:
             node.start(wait=False)
         for node in brokers:
             node.wait_ready(300)
         cluster = copy.copy(everything)
         cluster.nodes = brokers
         self.install(cluster)
+
+    def controller_logs(self):
+        return "\n".join(["a controller leads", *(node.log_tail() for node in self.controllers)])
 
     def variables(self, node):
         return super().variables(node) | {"NODE_ID": str(node.node_id)}
