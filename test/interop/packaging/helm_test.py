@@ -7,7 +7,9 @@ doc/internals/packaging.md says which parts of Kubernetes are real in these test
 
 import contextlib
 import json
+import os
 import re
+import signal
 import socket
 import subprocess
 import sys
@@ -18,6 +20,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import secure
 from lib.kubelet import ZONE_LABEL
 from lib.kubernetes import CHART, ApiError
+from lib.node import pause_process
 from lib.paths import ROOT
 from lib.release import Release, start_kubernetes
 
@@ -32,8 +35,7 @@ def setUpModule():
 class CombinedNodes(Release):
     def test_the_life_of_a_cluster_under_load(self):
         self.begin("life", refuseDirectScaleDown=True)
-        self.bootstrap = ",".join(f"life-{ordinal}.{self.domain}:9092" for ordinal in range(3))
-        self.helm("install")
+        self.bootstrap = re.search(r"bootstrap\.servers=(\S+)", self.helm("install").stdout)[1]
         self.wait_for_rollout()
         self.start_client()
         self.cluster_id, voters = self.quorum()
@@ -42,6 +44,7 @@ class CombinedNodes(Release):
         self.assert_doctor_finds_nothing("life-0", "life-2")
         self.assertIn("in sync", kubelet.pods["life-1"].shell("castellan-health in-sync"))
         self.tool("topics", "--create --topic load --partitions 6")
+        self.bootstrap_beside_a_silent_pod()
 
         with self.load():
             for step in (self.roll, self.grow, self.replace_the_first_volume, self.refuse_to_shrink, self.shrink):
@@ -52,6 +55,18 @@ class CombinedNodes(Release):
         self.reinstall_over_kept_volumes()
         self.assert_nothing_is_lost()
         self.lose_all_volumes()
+
+    def bootstrap_beside_a_silent_pod(self):
+        """The pod of a failed machine keeps its name and its place in the Service, and does not respond."""
+        self.assertEqual(self.bootstrap.split(","), [f"life-{ordinal}.{self.domain}:9092" for ordinal in range(3)])
+        pid = kubelet.pods["life-0"].first_process()
+        pause_process(pid)
+        try:
+            self.assertIn("load", self.tool("topics", "--list").split())
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        self.wait(lambda: self.tool("topics", "--describe --under-replicated-partitions") == "", "all are in sync")
+        self.wait_for_rollout()
 
     @contextlib.contextmanager
     def load(self):
