@@ -46,7 +46,7 @@ bundled_packages() {
 bundle_licences() {
   local packages package boost
   boost=$(query_packages --search /usr/include/boost/version.hpp) # The package's name has Boost's version.
-  packages="$(bundled_packages) ${boost%%:*} libcli11-dev nlohmann-json3-dev libxxhash-dev libpugixml-dev"
+  packages="$(bundled_packages) ${boost%%:*} nlohmann-json3-dev libxxhash-dev libpugixml-dev"
   mkdir -p "$1"
   cp -r "$sysroot/usr/share/common-licenses" "$1"
   for package in $packages; do cp "$sysroot/usr/share/doc/${package%:*}/copyright" "$1/${package%:*}"; done

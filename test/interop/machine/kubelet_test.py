@@ -51,7 +51,8 @@ class Kubelet(unittest.TestCase):
         return self.shell(f"kubectl exec {pod} -c castellan -- sh -ec '{script}'")
 
     def write(self, first, last, address=SERVICE):
-        self.in_pod(f"seq {first} {last} | kafka-console-producer.sh --bootstrap-server {address} --topic main")
+        options = "--topic main --message-send-max-retries 100"  # A lost pod stays in the ISR until its session ends.
+        self.in_pod(f"seq {first} {last} | kafka-console-producer.sh --bootstrap-server {address} {options}")
 
     def assert_records(self, count):
         options = f"--topic main --partition 0 --offset earliest --max-messages {count} --timeout-ms 300000"
