@@ -70,7 +70,7 @@ void LogReporter::add_report(const TopicIdPartition& id, std::vector<wire::LogRe
   if (is_resigning) return;
   wire::LogReport& report = reports.emplace_back(report_log(partition->replica(), outline_of_log(*partition)));
   report.history.is_lost = partition->has_lost_history();
-  report.history.has_stray = !report.history.is_lost && broker_.partitions().logs().has_unreplaced_stray(*partition);
+  report.history.has_stray = broker_.partitions().logs().has_unreplaced_stray(*partition);
   report.partition = id;
   report.leader_epoch = partition->leader_epoch();
 }

@@ -201,6 +201,12 @@ TEST_F(LostHistory, the_stray_is_reported_until_the_new_copy_has_been_in_the_isr
   EXPECT_FALSE(reports_stray());
 }
 
+TEST_F(LostHistory, a_folder_that_was_a_superseded_stray_before_is_reported_too) {
+  TestBroker::must(disk_->replace_file("/data/t-0/castellan.superseded", {}));
+  start_with_leader(2, {2});
+  EXPECT_TRUE(reports_stray());
+}
+
 TEST_F(LostHistory, the_last_leader_reports_no_stray_that_an_earlier_release_has_left) {
   TestBroker::must(disk_->remove(mark_));
   add_older_stray();

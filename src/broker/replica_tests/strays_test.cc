@@ -104,6 +104,17 @@ TEST_F(Strays, that_of_a_replica_that_was_reassigned_is_removed) {
   EXPECT_FALSE(is_kept_after_the_delay());
 }
 
+TEST_F(Strays, that_of_a_replica_that_was_reassigned_delays_no_election_if_the_replica_returns) {
+  log(partition_on(1));
+  log_reassignment_to(2);
+  start_with_partition_on_broker_2();
+  test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .replicas = {{2, 1}}}, 0);
+  test_->publish();
+  auto& partitions = test_->broker->partitions();
+  EXPECT_EQ(strays(), 1U);
+  EXPECT_FALSE(partitions.logs().has_unreplaced_stray(*partitions.hosted({TopicId{topic_}, 0})));
+}
+
 TEST_F(Strays, one_that_was_kept_outlasts_the_removal_of_a_later_replica) {
   log(partition_on(2));
   start_with_partition_on_broker_2();
@@ -260,6 +271,13 @@ TEST_F(ReturningStrays, one_of_a_replicated_partition_does_not_count_as_complete
   EXPECT_EQ(end_of(replica), 1);
   EXPECT_TRUE(replica.replica().has_lost_records());
   EXPECT_FALSE(test_->ready) << "the broker registers again, as after a crash";
+}
+
+TEST_F(ReturningStrays, one_that_is_superseded_gives_way_to_another) {
+  copy_stray("/data/t-0.1234-stray");
+  TestBroker::must(disk_->replace_file("/data/t-0.1234-stray/castellan.superseded", {}));
+  EXPECT_EQ(end_of(start_with(partition_on(1))), 1);
+  EXPECT_FALSE(disk_->exists(stray_));
 }
 
 TEST_F(ReturningStrays, one_that_may_be_older_than_a_lost_folder_stays_out_of_a_comparison) {

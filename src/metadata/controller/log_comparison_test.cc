@@ -76,6 +76,7 @@ const Case cases[] = {
   {"the last leader may be unknown",     safe, {log(4, 90), lost(log(4, 100))},          none, 0, manual(2)},
   {"a shorter one costs no wait",         safe, {log(4, 90), lost(log(4, 80)), replaced},    3, 0, elect(1)},
   {"a stray may have the only copy",     safe, {replaced, with_stray(log(4, 10))},          1, forever, manual(2)},
+  {"also if the copy is marked",         safe, {replaced, with_stray(lost(log(4, 10)))},    1, forever, manual(2)},
   {"also beside an empty folder",        safe, {incomplete(log(4, 50)), with_stray(replaced)}, 1, forever, manual(2)},
   {"the last leader's log replaces it",  safe, {log(4, 90), with_stray(log(4, 10))},        1, 0, elect(1)},
   {"unless its replica is offline",      safe, {log(4, 90), with_stray(absent)},            1, forever, manual(2)},

@@ -76,8 +76,13 @@ std::vector<wire::LogReport> UncleanRecovery::on_heartbeat(const Image& image, c
     if (!partition || partition->leader() != no_node || partition->leader_epoch().value != report.leader_epoch ||
         !image::contains(partition->replicas(), broker.id))
       continue;
-    if (!has_lost_epoch(report)) partitions_[key].reports.insert_or_assign(broker.id, Report{broker.epoch, report});
     current.push_back(report);
+    if (has_lost_epoch(report)) continue;
+    Leaderless& known = partitions_[key];
+    // An operator has restarted the broker. The same verdict is logged again, because its reason may be another one.
+    const auto before = known.reports.find(broker.id);
+    if (before != known.reports.end() && before->second.broker_epoch != broker.epoch) known.verdict = {};
+    known.reports.insert_or_assign(broker.id, Report{broker.epoch, report});
   }
   return current;
 }
@@ -163,8 +168,8 @@ void UncleanRecovery::note(std::string_view topic, int32_t index, const Comparis
         "--election-type unclean --topic {} --partition {}",
         verdict.broker, topic, index);
   }
-  if (!elects && chosen->has_stray)
-    text += ". To keep the records of its stray, follow doc/operations/runbooks/stray-replicas.md instead";
+  if (!elects && std::ranges::any_of(comparison.candidates, &Candidate::has_stray))
+    text += ". To keep the records of a stray, follow doc/operations/runbooks/stray-replicas.md instead";
   if (verdict.action == Verdict::Action::wait_for_operator && chosen->log.history.is_lost) {
     text +=
         ". That can be the wrong choice after a loss of metadata: see doc/operations/runbooks/offline-partitions.md "

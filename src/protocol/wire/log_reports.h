@@ -56,7 +56,7 @@ struct LogHistory {
   // The epochs before the last one, in order. The oldest may be missing.
   std::vector<EpochStart> earlier_epochs;
   bool is_lost = false;    // The quorum has lost the changes of the metadata under which this log was written.
-  bool has_stray = false;  // A stray may have records that this log lacks. A report has at most one of these two.
+  bool has_stray = false;  // A stray may have records that this log lacks.
 
   friend bool operator==(const LogHistory&, const LogHistory&) = default;
 };

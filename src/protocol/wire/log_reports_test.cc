@@ -56,11 +56,11 @@ TEST(LogReports, a_lost_history_is_incomplete_too) {
   EXPECT_EQ(decode_log_reports(fields).value(), reports);
 }
 
-TEST(LogReports, a_log_beside_a_stray_is_incomplete_too) {
+TEST(LogReports, a_lost_history_can_have_a_stray) {
   std::vector reports{sample};
-  reports[0].history.has_stray = true;
+  reports[0].history = {.is_lost = true, .has_stray = true};
   const std::vector fields{encode_log_reports(reports), encode_log_histories(reports)};
-  EXPECT_EQ(fields[1].bytes[0], 3);
+  EXPECT_EQ(fields[1].bytes[0], 6);
   reports[0].history.is_incomplete = true;
   EXPECT_EQ(decode_log_reports(fields).value(), reports);
 }

@@ -29,7 +29,10 @@ MissingFolder decide_missing_folder(const Eligibility& eligibility, bool is_reme
 
 bool is_folder_due(const Eligibility& eligibility, Replica::Folder folder) {
   if (folder == Replica::Folder::deferred) return eligibility.leader != no_node;
-  if (folder == Replica::Folder::ambiguous) return eligibility.leader != no_node && eligibility.others_have_records();
+  if (folder == Replica::Folder::ambiguous) {
+    const bool is_kept_out = eligibility.has_resigned && std::ranges::count(eligibility.isr, eligibility.self) == 0;
+    return eligibility.leader != no_node && (eligibility.others_have_records() || is_kept_out);
+  }
   if (folder != Replica::Folder::lost) return false;
   // A controller of Apache Kafka may elect this replica before its resignation arrives, whatever the others have. Only
   // a comparison of the logs withdraws the resignation.

@@ -27,6 +27,7 @@ struct Eligibility {
   std::span<const NodeId> elr;
   bool is_recovering = false;
   bool is_unassigned = false;  // The replica has no directory, and none is recorded as lost.
+  bool has_resigned = false;   // Its directory is recorded as lost, so no controller elects it.
 
   // The controller may elect this replica of a starting broker without a comparison of the logs.
   bool counts_as_complete() const;

@@ -33,6 +33,17 @@ TEST(Eligibility, a_lost_folder_of_a_leader_is_replaced_only_if_a_comparison_has
   EXPECT_FALSE(is_folder_due(elected, Replica::Folder::lost));
 }
 
+TEST(Eligibility, a_member_of_the_elr_beside_several_strays_gets_a_folder_only_after_its_resignation) {
+  const std::vector self{NodeId{1}};
+  const std::vector other{NodeId{2}};
+  Eligibility member{.self = self[0], .leader = other[0], .replicas = 2, .isr = other, .elr = self};
+  EXPECT_FALSE(is_folder_due(member, Replica::Folder::ambiguous));
+  member.has_resigned = true;
+  EXPECT_TRUE(is_folder_due(member, Replica::Folder::ambiguous));
+  member.leader = no_node;
+  EXPECT_FALSE(is_folder_due(member, Replica::Folder::ambiguous));
+}
+
 TEST(Eligibility, a_report_has_the_epochs_up_to_the_last_record) {
   const auto report = report_log({}, LogOutline{0, 20, 40, {{0, 0}, {1, 10}, {3, 20}, {4, 30}, {7, 40}}});
   EXPECT_EQ(report.end, (wire::LogEnd{4, 30, 40}));

@@ -2,6 +2,7 @@
 # Castellan authors
 """An election waits for an operator if a stray may have the only copy of records, and the runbook ends that wait."""
 
+import re
 import shutil
 import subprocess
 import sys
@@ -43,9 +44,30 @@ class StrayWaits(unittest.TestCase):
         latest = self.make_stray("a")
         return shutil.copytree(latest, latest.with_name(f"orders-0.{'b' * 32}-stray"))
 
+    def start_eligible_follower_beside_two_strays(self):
+        self.write_and_stop_follower(min_isr=2)
+        self.make_two_strays()
+        self.leader.stop()
+        self.follower.start()
+        self.assertIn("Move all but one of them", self.follower.log_text())
+
+    def shorten_leaders_log(self):
+        self.quorum.kill(self.leader)
+        segment = self.leader.data / "orders-0" / SEGMENT
+        segment.write_bytes(segment.read_bytes()[: segment.stat().st_size // 2])
+        for name in ("recovery-point", "replication"):
+            (self.leader.data / f"{name}-offset-checkpoint").unlink(missing_ok=True)
+
+    def tool(self, name, *options):
+        broker = self.leader if self.leader.running() else self.follower
+        command = [castellan_binary(), name, "--bootstrap-server", broker.bootstrap, *options]
+        return subprocess.check_output(command, text=True, timeout=60)
+
     def alter(self, *options):
-        command = [castellan_binary(), "configs", "--bootstrap-server", self.leader.bootstrap, "--alter", *options]
-        subprocess.run(command, check=True, capture_output=True, timeout=60)
+        self.tool("configs", "--alter", *options)
+
+    def describe(self):
+        return self.tool("topics", "--describe", "--topic", "orders")
 
     def copy_first_records(self):
         """Starts the follower with a throttle that ends its copy after the first batch. Returns its stray."""
@@ -55,7 +77,7 @@ class StrayWaits(unittest.TestCase):
         self.follower.start()
         segment = self.folder / SEGMENT
         wait_until(lambda: segment.exists() and segment.stat().st_size > 0, 60, self.follower.log_tail)
-        (stray,) = self.follower.data.glob("orders-0.*-stray")
+        stray = min(self.follower.data.glob("orders-0.*-stray"))
         self.assertLess(segment.stat().st_size, (stray / SEGMENT).stat().st_size)
         return stray
 
@@ -85,6 +107,11 @@ class StrayWaits(unittest.TestCase):
         self.mark_follower()
         stray = self.copy_first_records()
         self.replace_leaders_disk()
+        self.quorum.wait_for_log(WAIT)
+        self.follower.stop()
+        self.mark_follower()  # The command for another partition's wait marks this copy too.
+        self.follower.start()
+        self.quorum.wait_for_log("from before a loss of metadata, beside a stray")
         self.use_stray(stray)
 
     def test_a_partial_copy_does_not_replace_an_unmarked_stray_also_after_a_restart(self):
@@ -133,31 +160,48 @@ class StrayWaits(unittest.TestCase):
         self.write_and_stop_follower()
         self.mark_follower()
         other = self.make_two_strays()
-        self.quorum.kill(self.leader)
-        segment = self.leader.data / "orders-0" / SEGMENT
-        segment.write_bytes(segment.read_bytes()[: segment.stat().st_size // 2])
-        for name in ("recovery-point", "replication"):
-            (self.leader.data / f"{name}-offset-checkpoint").unlink(missing_ok=True)
+        self.shorten_leaders_log()
         self.follower.start()
         self.leader.start()
         self.quorum.wait_for_log(WAIT)
-        for broker in (self.leader, self.follower):
-            broker.stop()
         other.rename(self.follower.folder / other.name)
+        self.follower.restart()
+        self.quorum.wait_for_log("That can be the wrong choice after a loss of metadata")
+        self.leader.stop()
         self.assertEqual(offline_command(self.leader, "drop-metadata", "--yes", "--replace-replicas").returncode, 0)
-        self.follower.start()
         self.leader.start()
         self.records.assert_all_served()
 
-    def test_an_eligible_replica_beside_several_strays_copies_the_leaders_log(self):
+    def test_an_eligible_replica_beside_several_strays_stays_eligible_without_a_leader(self):
         self.write_and_stop_follower(min_isr=2)
         self.make_two_strays()
-        self.leader.stop()
+        self.shorten_leaders_log()
         self.follower.start()
-        self.assertIn("Move all but one of them", self.follower.log_text())
+        self.leader.start()
+        wait_until(lambda: re.search(r"Leader: none.*\sElr: 102\s", self.describe()), 30, self.describe)
+
+    def test_an_eligible_replica_beside_several_strays_copies_the_next_leaders_log(self):
+        self.start_eligible_follower_beside_two_strays()
         self.leader.start()
         self.records.assert_all_served()
-        self.records.write(1)
+
+    def test_it_does_so_also_if_that_leader_was_elected_while_it_was_down(self):
+        self.start_eligible_follower_beside_two_strays()
+        self.follower.stop()
+        self.leader.start()
+        self.follower.start()
+        self.records.assert_all_served()
+
+    def test_it_is_not_elected_before_it_has_caught_up(self):
+        self.start_eligible_follower_beside_two_strays()
+        self.follower.stop()
+        self.leader.start()
+        self.copy_first_records()
+        self.leader.stop()
+        wait_until(lambda: "Leader: none" in self.describe(), 30, self.describe)
+        self.leader.start()
+        self.end_throttle()
+        self.records.assert_all_served()
 
 
 if __name__ == "__main__":

@@ -37,6 +37,18 @@ bool may_have_only_copy(io::FileSystem& files, const Strays::Found& stray) {
   return !stray.is_superseded && may_have_had_records(files, stray.path);
 }
 
+// Returns the strays that may be the replica's latest log. A superseded one is better than nothing, unless it has a
+// lost history.
+std::vector<std::string> latest_strays(io::FileSystem& files, const std::vector<Strays::Found>& strays) {
+  const bool has_later =
+      std::ranges::any_of(strays, [&](const auto& stray) { return may_have_only_copy(files, stray); });
+  std::vector<std::string> paths;
+  for (const Strays::Found& stray : strays) {
+    if (!stray.is_superseded || (!has_later && !stray.has_lost_history)) paths.push_back(stray.path);
+  }
+  return paths;
+}
+
 }  // namespace
 
 void LogManager::set_folder_aside(const Partition& partition) {
@@ -78,10 +90,7 @@ bool LogManager::has_unreplaced_stray(const Partition& partition) const {
 LogManager::Placement LogManager::take_back_stray(const Partition& partition, const image::Partition& metadata,
                                                   Placement found) {
   const auto name = partition.topic_partition();
-  std::vector<std::string> strays;
-  for (const Strays::Found& stray : strays_.find(name, partition.id().topic)) {
-    if (!stray.has_lost_history || !stray.is_superseded) strays.push_back(stray.path);
-  }
+  std::vector<std::string> strays = latest_strays(context_.files, strays_.find(name, partition.id().topic));
   if (strays.empty() || !found.refusal.empty()) return found;
   auto& files = context_.files;
   const bool resumes_lost_history = may_resume_lost_history(partition, metadata);

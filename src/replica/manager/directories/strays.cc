@@ -19,12 +19,22 @@ constexpr std::string_view kept_stray_file = "castellan.kept";
 // A later log has replaced a stray with this file. No election waits for it, and a lost history never returns.
 constexpr std::string_view superseded_stray_file = "castellan.superseded";
 
+void create_file_in_stray(io::FileSystem& files, const std::string& stray, std::string_view name) {
+  if (const auto created = files.open(io::join(stray, name), io::OpenMode::create); !created)
+    logging::server.warn("{}", created.error().message);
+}
+
 }  // namespace
 
 void Strays::set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& why) {
   const auto path = directory.state->folder_path(name);
   const auto stray = io::join(directory.path, log::folder_name(name, log::FolderKind::stray, context_.prng.uuid()));
   logging::server.warn("{} {}; it is set aside as {}", path, why, stray);
+  // The folder may have been a stray before.
+  if (const auto superseded = io::join(path, superseded_stray_file); context_.files.exists(superseded)) {
+    if (const auto removed = context_.files.remove(superseded); !removed)
+      logging::server.warn("{}", removed.error().message);
+  }
   if (const auto renamed = context_.files.rename(path, stray); renamed) add(directory, name, stray);
   else logging::server.error("{}", renamed.error().message);
   directory.state->forget(name);
@@ -60,8 +70,7 @@ void Strays::supersede(const log::TopicPartition& name, TopicId topic) {
   for (const Found& stray : find(name, topic)) {
     if (stray.is_superseded) continue;
     const std::string& path = stray.path;
-    if (const auto created = files.open(io::join(path, superseded_stray_file), io::OpenMode::create); !created)
-      logging::server.warn("{}", created.error().message);
+    create_file_in_stray(files, path, superseded_stray_file);
     context_.workers_for(path, DiskWork::background_sync).run([&files, path] {
       if (const auto synced = files.sync_directory(path); !synced) logging::server.warn("{}", synced.error().message);
     });
@@ -106,8 +115,7 @@ void Strays::examine() {
 
 void Strays::on_examined(const std::string& path, bool is_deleted) {
   if (!is_deleted) {
-    if (const auto mark = context_.files.open(io::join(path, kept_stray_file), io::OpenMode::create); !mark)
-      logging::server.warn("{}", mark.error().message);
+    create_file_in_stray(context_.files, path, kept_stray_file);
     return logging::server.warn(
         "{} is kept, because no metadata record shows that it was deleted, or because it may have records that an "
         "unclean election has lost. It may be their only copy: see doc/operations/runbooks/stray-replicas.md",
@@ -115,6 +123,9 @@ void Strays::on_examined(const std::string& path, bool is_deleted) {
   }
   Stray& stray = strays_.at(path);
   stray.is_deleted = true;
+  // The replica may return before the removal. The replicas that replaced this one had all of its records.
+  if (context_.image().topics.topic(stray.topic) != nullptr)
+    create_file_in_stray(context_.files, path, superseded_stray_file);
   const bool is_full = directories_.is_full(*directories_.by_path(stray.directory));
   const auto delay =
       is_full ? std::chrono::milliseconds(0) : context_.server().milliseconds("log.segment.delete.delay.ms");

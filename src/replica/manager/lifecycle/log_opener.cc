@@ -173,14 +173,13 @@ Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Pa
     found = logs_.take_back_stray(partition, metadata, std::move(found));
   TRY_VOID(check_history(partition, metadata, found));
   if (found.directory) return open(partition, std::move(found), metadata);
+  if (found.is_ambiguous) partition.step(Replica::FolderMissing{Replica::Folder::ambiguous});
+  if (!found.refusal.empty()) return refused(found.refusal);
   const auto eligibility = eligibility_of(context_.node_id, metadata);
   const auto note_missing = [&](const partition::MissingFolder& missing) {
     partition.step(Replica::FolderMissing{missing.outcome});
     eligible_in_error_ |= missing.registers_as_crashed;
   };
-  // A member of the ELR would never get a new folder.
-  if (found.is_ambiguous) note_missing({Replica::Folder::ambiguous, is_relied_on(context_.node_id, metadata)});
-  if (!found.refusal.empty()) return refused(found.refusal);
   // The folder has gone since a failed attempt to open it. Only a new registration ends its replica's eligibility.
   const bool needs_restart = has_started() && old && partition.replica().folder() == Replica::Folder::present &&
                              is_relied_on(context_.node_id, metadata);
@@ -227,12 +226,18 @@ void LogOpener::note_loss(const Partition& partition, const image::Partition& me
 }
 
 bool LogOpener::make_lost_folder(Partition& partition, const image::Partition& metadata) {
-  if (!is_folder_due(eligibility_of(context_.node_id, metadata), partition.replica().folder())) return false;
+  const auto eligibility = eligibility_of(context_.node_id, metadata);
+  if (!is_folder_due(eligibility, partition.replica().folder())) return false;
+  // A member of the ELR would be elected without a comparison, so it keeps its resignation until it has caught up.
+  const bool is_eligible =
+      partition.replica().folder() == Replica::Folder::ambiguous && eligibility.counts_as_complete();
+  if (is_eligible) partition.step(Replica::RecordsLost{});
   partition.step(Replica::FolderMissing{Replica::Folder::recreated});
   open_or_create(partition, metadata, true);
   if (partition.offline()) return false;
   // Also where the metadata names this directory: the report of the loss may be on its way.
-  partitions_.resignations().report(partition, logs_.directories().by_path(partition.directory())->id);
+  if (!is_eligible)
+    partitions_.resignations().report(partition, logs_.directories().by_path(partition.directory())->id);
   return true;
 }
 

@@ -142,6 +142,10 @@ void ReplicaUpdates::apply_metadata(Partition& partition, const image::Partition
 
 void ReplicaUpdates::on_brokers_changed() {
   for (const auto& [id, partition] : partitions_.all()) {
+    // A folder can be due at the start, after which the partition's metadata need not change again.
+    if (partition->replica().folder() == Replica::Folder::ambiguous &&
+        partitions_.opener().make_lost_folder(*partition, image::Partition(partition->metadata())))
+      partitions_.reopener().resume_serving(*partition);
     if (!partition->leads() || partition->metadata().replicas().size() < 2) continue;
     partitions_.act(*partition,
                     partition->set_metadata(context_.now().monotonic, partition->metadata(), context_.image().cluster));
