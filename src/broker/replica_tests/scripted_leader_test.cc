@@ -226,6 +226,11 @@ TEST_F(ScriptedLeader, a_follower_that_has_lost_records_does_not_trust_the_high_
   const auto next = take_request();
   EXPECT_EQ(decoded(next).session_epoch, 0);
   respond(next, Data{.records = wire::Records::empty()});
+  respond_to_list_offsets(3);
+  EXPECT_TRUE(replica().replica().is_incomplete()) << "other partitions may have filled that response";
+  respond(take_request(), records("c", 2, 0));
+  respond(take_request(), Data{.records = wire::Records::empty()});
+  respond_to_list_offsets(3);
   EXPECT_FALSE(replica().replica().is_incomplete());
 }
 

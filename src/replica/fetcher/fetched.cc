@@ -123,7 +123,9 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
     throttle_.count(partition, static_cast<int64_t>(data.records.view.size()));
     // The flush of a whole copy must not hold up the fetcher's other partitions.
     const bool flushes_copy = partition.awaits_flush() && partition.is_being_added(context_.node_id);
-    if (throttle_.holds_back(context_, partition, followed.lag == 0)) pause_for(id, followed, throttle_pause);
+    const bool may_be_at_end = !diverges && data.records.view.empty() && followed.lag == 0;
+    if (may_be_at_end && may_lack_committed(partition)) compare_with_leaders_end(partition);
+    else if (throttle_.holds_back(context_, partition, followed.lag == 0)) pause_for(id, followed, throttle_pause);
     else if (diverges_again || partition.replica().awaits_checkpoints() || partition.has_flush_failed() || flushes_copy)
       fetch_again(partition);
     else if (partition.awaits_flush()) flushing_.insert(id);
@@ -175,10 +177,7 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
   partitions_.after_fetch(partition, data.high_watermark);
   TRY_VOID(advance_log_start(partition, data.log_start_offset));
   if (!appended || log.log_end_offset() < data.high_watermark) return appended;
-  // A new leader's high watermark can be below committed records of earlier epochs.
-  const bool may_lack_committed = partition.replica().is_incomplete() && !data.records.view.empty() &&
-                                  last_fetched_epoch(partition) < partition.leader_epoch();
-  if (may_lack_committed) force_response_if_unhealthy(partition);
+  if (may_lack_committed(partition)) force_response_if_unhealthy(partition);
   else partitions_.resignations().on_caught_up(partition, !data.records.view.empty());
   return appended;
 }

@@ -120,6 +120,11 @@ class Fetcher {
   // Returns a function that returns the partition while it has this leader and this log end. After a change, that
   // function fetches again and returns null. Call it only from a callback that is bound to completions_.
   std::function<Partition*()> while_unchanged(Partition& partition);
+  // Returns whether the replica has lost records, and reaching the high watermark does not prove that it has them
+  // again.
+  static bool may_lack_committed(const Partition& partition);
+  // Asks the leader for its log end. The replica has caught up if it has reached that offset.
+  void compare_with_leaders_end(Partition& partition);
   void learn_epoch_starts(Partition& partition, EpochGap gap);
   void ask_offset(Partition& partition, LeaderClient::Position position,
                   std::function<void(Partition&, int64_t offset)> done);

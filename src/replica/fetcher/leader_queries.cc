@@ -4,6 +4,8 @@
 // A fetcher's requests for one partition, which is not fetched until the response has come.
 
 #include "replica/fetcher/fetcher.h"
+#include "replica/manager/lifecycle/resignations.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::fetcher {
 
@@ -26,6 +28,20 @@ void Fetcher::learn_epoch_starts(Partition& partition, EpochGap gap) {
     fetch_again(follower);
   };
   ask_epoch_starts(leaders_, completions_, partition, gap, while_unchanged(partition), on_starts);
+}
+
+// A new leader's high watermark can be below committed records of earlier epochs.
+bool Fetcher::may_lack_committed(const Partition& partition) {
+  return partition.replica().is_incomplete() && last_fetched_epoch(partition) < partition.leader_epoch();
+}
+
+// A response without records proves nothing, because it may have been full, or the leader may throttle.
+void Fetcher::compare_with_leaders_end(Partition& partition) {
+  stop_asking(partition.id());
+  ask_offset(partition, LeaderClient::Position::latest, [this](Partition& follower, int64_t leader_end) {
+    if (follower.log()->log_end_offset() >= leader_end) partitions_.resignations().on_caught_up(follower, false);
+    fetch_again(follower);
+  });
 }
 
 void Fetcher::ask_offset(Partition& partition, LeaderClient::Position position,
