@@ -110,8 +110,9 @@ TEST_F(LostHistory, the_folder_returns_if_that_leader_ends_before_it_has_sent_re
   EXPECT_EQ(log_end(), 1);
 }
 
-TEST_F(LostHistory, the_folder_returns_also_beside_an_older_stray) {
+TEST_F(LostHistory, the_folder_returns_also_beside_a_superseded_stray) {
   add_older_stray();
+  TestBroker::must(disk_->replace_file(io::join(older_stray_, "castellan.superseded"), {}));
   start_with_leader(2, {2});
   lose_leader();
   EXPECT_EQ(log_end(), 1);
@@ -166,12 +167,21 @@ TEST_F(LostHistory, a_start_beside_two_strays_keeps_the_replica_offline_until_an
   EXPECT_EQ(std::ranges::count_if(disk_->list("/data").value(), is_stray), 2);
 }
 
-TEST_F(LostHistory, the_replica_is_offline_if_the_older_stray_could_not_be_marked) {
+TEST_F(LostHistory, the_folder_does_not_return_beside_a_stray_that_it_has_not_superseded) {
   add_older_stray();
-  fail_operation(io::MemoryFileSystem::Operation::open, "castellan.superseded");
   start_with_leader(2, {2});
   lose_leader();
-  EXPECT_EQ(log_end(), -1) << "an empty log would lose the comparison";
+  EXPECT_EQ(log_end(), -1) << "the folder may be a partial copy";
+  EXPECT_TRUE(reports_stray());
+}
+
+TEST_F(LostHistory, the_stray_is_still_reported_if_it_could_not_be_marked) {
+  fail_operation(io::MemoryFileSystem::Operation::open, "castellan.superseded");
+  start_with_leader(2, {2});
+  test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .isr = {{1, 2}}}, 0);
+  test_->publish();
+  elect(2);
+  EXPECT_TRUE(reports_stray());
 }
 
 TEST_F(LostHistory, a_folder_that_cannot_be_set_aside_keeps_its_records_and_does_not_follow) {

@@ -46,7 +46,10 @@ class StrayWaits(unittest.TestCase):
 
     def start_eligible_follower_beside_two_strays(self):
         self.write_and_stop_follower(min_isr=2)
+        journal = self.follower.data / ".castellan_partitions"
+        folders = journal.read_bytes()
         self.make_two_strays()
+        journal.write_bytes(folders)  # The broker remembers a later folder, which is lost.
         self.leader.stop()
         self.follower.start()
         self.assertIn("Move all but one of them", self.follower.log_text())
@@ -184,6 +187,10 @@ class StrayWaits(unittest.TestCase):
         self.start_eligible_follower_beside_two_strays()
         self.leader.start()
         self.records.assert_all_served()
+        self.follower.stop()
+        self.quorum.kill(self.leader)
+        self.follower.start()
+        self.assertIs(self.records.leader(), self.follower, "after the copy, a clean stop keeps the replica eligible")
 
     def test_it_does_so_also_if_that_leader_was_elected_while_it_was_down(self):
         self.start_eligible_follower_beside_two_strays()

@@ -60,12 +60,8 @@ void LogManager::set_folder_aside(const Partition& partition) {
   for (const auto& directory : directories_.all()) {
     if (!directory->online()) continue;
     const auto folder = directory->state->folder_path(partition.topic_partition());
-    if (context_.files.is_directory(folder) && log::is_partition_folder(context_.files, folder)) {
-      // The older strays would not have been taken back beside this folder, so they must not return in its place.
-      if (partition.has_lost_history() && may_have_had_records(context_.files, folder))
-        strays_.supersede(partition.topic_partition(), partition.id().topic);
+    if (context_.files.is_directory(folder) && log::is_partition_folder(context_.files, folder))
       set_aside(*directory, partition.topic_partition(), why);
-    }
     directory->state->forget_made(partition.id().topic, partition.index());
   }
 }

@@ -183,8 +183,11 @@ Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Pa
   // The folder has gone since a failed attempt to open it. Only a new registration ends its replica's eligibility.
   const bool needs_restart = has_started() && old && partition.replica().folder() == Replica::Folder::present &&
                              is_relied_on(context_.node_id, metadata);
+  // make_lost_folder has decided on a new folder, and keeps the replica out of elections.
+  const bool is_decided =
+      partition.replica().folder() == Replica::Folder::recreated && partition.replica().is_incomplete();
   for (auto& directory : logs_.directories().all()) {
-    if (!directory->online()) continue;
+    if (!directory->online() || is_decided) continue;
     const bool made = directory->state->made(partition.id().topic, partition.index());
     // Only the checkpoints record a folder that Apache Kafka made, by its name.
     if (!has_started() && (made || eligibility.counts_as_complete()))
@@ -200,7 +203,7 @@ Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Pa
   LogManager::Placement chosen = logs_.choose_directory(partition, assigned, old);
   auto* directory = chosen.directory;
   if (!directory) return refused(std::move(chosen.refusal));
-  if (old) note_missing(decide_missing_folder(eligibility, false));
+  if (old && !is_decided) note_missing(decide_missing_folder(eligibility, false));
   if (partition.replica().folder() != Replica::Folder::deferred) return create(partition, *directory);
   place(partition, *directory);
   partition.set_reopening(nullptr);
