@@ -11,6 +11,7 @@
 #include "broker/testing/test_broker.h"
 #include "protocol/record/old_format_testing.h"
 #include "protocol/record/reader.h"
+#include "replica/manager/replica_manager.h"
 #include "replica/manager/topic_names.h"
 #include "protocol/wire/messages/find_coordinator_request.h"
 #include "protocol/wire/messages/find_coordinator_response.h"
@@ -84,6 +85,30 @@ TEST(Groups, committed_offsets_are_there_after_a_restart_with_or_without_a_clean
     EXPECT_EQ(committed(test, "c"), 7) << clean;
     EXPECT_EQ(committed(test, "none"), -1) << clean;
   }
+}
+
+TEST(Groups, a_commit_gets_its_response_if_a_move_replaces_the_log_right_after_the_high_watermark_has_advanced) {
+  TestBroker test(config::ConfigMap{{"offsets.topic.num.partitions", "1"}});
+  test.start();
+  test.create_topic("t", 1);
+  const TopicId topic = test.create_topic(std::string(store::offsets_topic), 1, {{"flush.messages", "1"}});
+  store::ReplicaManager& partitions = test.broker->partitions();
+  store::Partition& partition = *partitions.hosted({topic, 0});
+  store::Flusher::hold(partition);
+  const auto request = test.send(commit("g", 5), 8);
+  partitions.flusher().release(partition.id());
+  while (partition.high_watermark() == 0) {
+    ASSERT_FALSE(test.loop.tasks.empty());
+    const auto task = std::move(test.loop.tasks.front());
+    test.loop.tasks.pop_front();
+    task();
+  }
+  ASSERT_FALSE(request->answered());
+  auto log = partition.set_offline(store::Replica::Closed{}, "it is moved");
+  partition.set_log(test.clock.monotonic(), std::move(log), partition.directory());
+  test.loop.run();
+  ASSERT_TRUE(request->answered());
+  EXPECT_EQ(error_of(TestBroker::read<wire::OffsetCommitResponse>(*request)), ErrorCode::NONE);
 }
 
 TEST(Groups, a_commit_that_has_gone_bad_on_disk_since_it_was_written_is_not_loaded) {

@@ -25,9 +25,10 @@ class Broker::ReplicaEvents final : public store::ReplicaListener {
     for (auto* coordinator : broker_.coordinators_) coordinator->on_leadership(partition, leads);
   }
   void on_committed(Partition& partition) override {
-    broker_.context_.loop.defer([this, id = partition.log_id()] {
-      const Partition* committed = broker_.stopped_ ? nullptr : broker_.partitions_->find_by_log_id(id);
-      if (!committed) return;
+    // A move may replace the log meanwhile. The coordinators keep their state then, and still wait for this event.
+    broker_.context_.loop.defer([this, id = partition.id()] {
+      const Partition* committed = broker_.stopped_ ? nullptr : broker_.partitions_->hosted(id);
+      if (!committed || committed->offline()) return;
       for (auto* coordinator : broker_.coordinators_) coordinator->on_committed(*committed);
     });
   }
