@@ -110,6 +110,15 @@ TEST_F(LostHistory, the_folder_returns_if_that_leader_ends_before_it_has_sent_re
   EXPECT_EQ(log_end(), 1);
 }
 
+TEST_F(LostHistory, a_stray_without_the_mark_returns_in_that_case_too) {
+  TestBroker::must(disk_->remove(mark_));
+  TestBroker::must(disk_->rename("/data/t-0", older_stray_));
+  start_with_leader(2, {2});
+  EXPECT_EQ(log_end(), 0);
+  lose_leader();
+  EXPECT_EQ(log_end(), 1);
+}
+
 TEST_F(LostHistory, the_folder_returns_also_beside_a_superseded_stray) {
   add_older_stray();
   TestBroker::must(disk_->replace_file(io::join(older_stray_, "castellan.superseded"), {}));

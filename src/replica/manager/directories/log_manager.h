@@ -61,11 +61,11 @@ class LogManager {
   Result<Placement> find_folder(const Partition& partition, DirectoryId assigned);
   // Returns `found`, unless that is no folder or one that never had records, no other replica is known to have the
   // records, and a stray has the partition's topic id. That stray then becomes the folder, or the refusal names it.
-  // Only at the start, or if may_resume_lost_history (log_manager_strays.cc).
+  // Only at the start, or if may_stray_return (log_manager_strays.cc).
   Placement take_back_stray(const Partition& partition, const image::Partition& metadata, Placement found);
-  // Returns whether the partition has no leader, and a stray has a lost history. The leader for which that
-  // folder was set aside may never have run: a restored controller elects brokers until their sessions end.
-  bool may_resume_lost_history(const Partition& partition, const image::Partition& metadata) const;
+  // Returns whether the partition has no leader, and a stray has records and is not superseded. The leader whose log
+  // was to replace it may never have run: a new controller elects brokers until their sessions end.
+  bool may_stray_return(const Partition& partition, const image::Partition& metadata) const;
   // Returns whether a stray may have records that the replica lacks, because no later log has been in the ISR.
   bool has_unreplaced_stray(const Partition& partition) const;
   // For a new folder. `old`: the partition was in the metadata before this process started.
@@ -110,6 +110,8 @@ class LogManager {
   void sync_renamed();
 
  private:
+  // Ignores the strays that are superseded.
+  bool has_stray_with_records(const Partition& partition) const;
   // An operator may have moved the folder to `directory`. Its checkpoint entries then follow it.
   void carry_entries_over(const Partition& partition, Directory& directory);
   void set_aside(Directory& directory, const log::TopicPartition& name, const std::string& why);

@@ -66,11 +66,8 @@ void LogManager::set_folder_aside(const Partition& partition) {
   }
 }
 
-bool LogManager::may_resume_lost_history(const Partition& partition, const image::Partition& metadata) const {
-  if (metadata.leader() != no_node) return false;
-  return std::ranges::any_of(
-      strays_.find(partition.topic_partition(), partition.id().topic),
-      [this](const auto& stray) { return stray.has_lost_history && may_have_only_copy(context_.files, stray); });
+bool LogManager::may_stray_return(const Partition& partition, const image::Partition& metadata) const {
+  return metadata.leader() == no_node && has_stray_with_records(partition);
 }
 
 bool LogManager::has_unreplaced_stray(const Partition& partition) const {
@@ -78,7 +75,10 @@ bool LogManager::has_unreplaced_stray(const Partition& partition) const {
   const image::Partition& metadata = partition.metadata();
   const bool has_led_last =
       image::contains(metadata.isr(), context_.node_id) || image::contains(metadata.last_known_elr(), context_.node_id);
-  if (has_led_last && !partition.offline()) return false;
+  return (!has_led_last || partition.offline()) && has_stray_with_records(partition);
+}
+
+bool LogManager::has_stray_with_records(const Partition& partition) const {
   return std::ranges::any_of(strays_.find(partition.topic_partition(), partition.id().topic),
                              [this](const auto& stray) { return may_have_only_copy(context_.files, stray); });
 }
@@ -89,9 +89,9 @@ LogManager::Placement LogManager::take_back_stray(const Partition& partition, co
   std::vector<std::string> strays = latest_strays(context_.files, strays_.find(name, partition.id().topic));
   if (strays.empty() || !found.refusal.empty()) return found;
   auto& files = context_.files;
-  const bool resumes_lost_history = may_resume_lost_history(partition, metadata);
+  const bool may_return = may_stray_return(partition, metadata);
   // A follower would truncate what an unclean election has lost, and that is why such a stray is kept.
-  if (eligibility_of(context_.node_id, metadata).others_have_records() && !resumes_lost_history) return found;
+  if (eligibility_of(context_.node_id, metadata).others_have_records() && !may_return) return found;
   if (found.directory && may_have_had_records(files, found.directory->state->folder_path(name))) return found;
   // The folder may be in a directory that is offline.
   if (!found.directory && !choose_directory(partition, metadata.directory_of(context_.node_id), true).directory)
@@ -113,7 +113,7 @@ LogManager::Placement LogManager::take_back_stray(const Partition& partition, co
     return one->online() && one->state->made(partition.id().topic, partition.index());
   };
   // After a restart, that folder can be the empty one that was made for a copy from the other leader.
-  const bool replaces_empty_copy = resumes_lost_history && found.directory != nullptr && metadata.replicas().size() > 1;
+  const bool replaces_empty_copy = may_return && found.directory != nullptr && metadata.replicas().size() > 1;
   if (!replaces_empty_copy && std::ranges::any_of(directories_.all(), had_later_folder)) {
     if (metadata.replicas().size() > 1) return found;
     return {.refusal = fmt::format(

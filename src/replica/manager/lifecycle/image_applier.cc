@@ -87,10 +87,10 @@ void ImageApplier::run_slice() {
 
 void ImageApplier::run(const image_step::InspectFolder& step) { logs_.look_at_folder(step.directory, step.folder); }
 
-// A log with a lost history gives way to another leader, and returns if nothing was copied from that leader.
+// A log with a lost history gives way to another leader. A stray returns if nothing was copied from that leader.
 bool ImageApplier::needs_other_folder(const Partition& hosted, const image::Partition& metadata) const {
   const bool is_unused = !hosted.offline() && hosted.log()->log_end_offset() == 0;
-  return must_be_replaced(context_, hosted, metadata) || (is_unused && logs_.may_resume_lost_history(hosted, metadata));
+  return must_be_replaced(context_, hosted, metadata) || (is_unused && logs_.may_stray_return(hosted, metadata));
 }
 
 void ImageApplier::run(const image_step::Update& step) {

@@ -169,7 +169,7 @@ Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Pa
   if (auto reason = why_not_served(partition)) return refused(std::move(*reason));
   const auto assigned = metadata.directory_of(context_.node_id);
   TRY(auto found, logs_.find_folder(partition, assigned));
-  if (!has_started() || logs_.may_resume_lost_history(partition, metadata))
+  if (!has_started() || logs_.may_stray_return(partition, metadata))
     found = logs_.take_back_stray(partition, metadata, std::move(found));
   TRY_VOID(check_history(partition, metadata, found));
   if (found.directory) return open(partition, std::move(found), metadata);
