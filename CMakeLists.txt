@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1" CACHE STRING "as in the release preset; CMake's default -O3 is not tested")
 project(castellan CXX)
 
@@ -12,6 +12,7 @@ endif()
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are no modules, and ccache cannot cache a file that was scanned.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 
@@ -20,7 +21,10 @@ set(CONDA_PREFIX "$ENV{CONDA_PREFIX}")
 cmake_path(IS_PREFIX CONDA_PREFIX "${CMAKE_CXX_COMPILER}" NORMALIZE COMPILER_IS_CONDAS)
 if(CONDA_PREFIX AND COMPILER_IS_CONDAS)
   list(APPEND CMAKE_PREFIX_PATH ${CONDA_PREFIX})
+else()
+  set(COMPILER_IS_CONDAS OFF)  # An empty path is a prefix of every path.
 endif()
+include(compiler)
 
 find_program(CCACHE ccache)
 if(CCACHE)

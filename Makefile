@@ -3,7 +3,7 @@
 #
 #   make run                  builds, and starts one node on localhost:9092
 #   make cluster              builds, and starts three nodes on localhost:9092, 9094 and 9096; CASTELLAN_TIERED=1 adds tiered storage
-#   make test                 unit tests, simulator seeds and test/e2e; needs only Debian packages
+#   make test                 unit tests, simulator seeds and test/e2e
 #   make interop              the tests against Apache Kafka and other projects' clients
 #   make test-all             both, in one pool of jobs and with one total
 #   make soak                 real nodes and clients under power failures and other faults; as root (test/soak/README.md)
@@ -31,10 +31,8 @@ PROGRAMS = $(TARGETS:%=--program build/%)
 
 .PHONY: run cluster build test interop test-all test-programs test-server test-peers soak sim install package-programs package image release site check asan tsan fuzz bench proof lint clean
 
-# The tests run with Debian's own Python and tools, also where newer ones come first on the PATH.
-# A conda environment with a compiler (environment.yml) stays first, because the build must use it.
-CONDA_COMPILER = $(and $(CONDA_PREFIX),$(wildcard $(CONDA_PREFIX)/bin/c++))
-test interop test-all soak asan tsan proof: export PATH := $(if $(CONDA_COMPILER),,/usr/bin:)$(PATH)
+# scripts/setup puts the compilers and interpreters there that the machine lacks.
+export PATH := $(CURDIR)/build/toolchain/bin:$(PATH)
 
 run:
 	@scripts/run
@@ -110,6 +108,7 @@ site:
 	@packaging/site/build
 
 check:
+	@scripts/toolchain python
 	@scripts/layers
 
 asan tsan:
@@ -130,6 +129,7 @@ proof:
 	@scripts/proof
 
 lint:
+	@scripts/setup build lint
 	@scripts/lint --whole
 
 clean:

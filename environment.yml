@@ -7,14 +7,14 @@ channels:
   - conda-forge
   - nodefaults
 dependencies:
-  - gxx>=12
+  - gxx>=16
   - ccache
-  - cmake>=3.25
+  - cmake>=4.4
   - git
   - make
   - ninja
   - pkg-config
-  - python>=3.11
+  - python=3.14
   - cli11
   - fmt
   - gtest

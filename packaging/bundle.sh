@@ -2,8 +2,9 @@
 # Takes files of a Debian system along, for the tarball and the image, and keeps account of whose they are.
 # The system is this machine, or the sysroot of the selected program. Paths do not include $sysroot. After start.sh.
 
-# Begins the bundle of the selected program. Sets $libraries and $loader.
+# Begins the bundle of the selected program. Sets $libraries, $loader and $runtime.
 start_bundle() {
+  runtime=$(dirname "$program")/runtime # It exists if the program has its own C++ runtime (cmake/compiler.cmake).
   libraries=/usr/lib/$machine-linux-gnu
   loader=$(readelf -l "$program" | sed -n 's/.*interpreter: \(.*\)]/\1/p')
   bundled=()
@@ -12,10 +13,12 @@ start_bundle() {
 query_packages() { dpkg-query ${sysroot:+"--admindir=$sysroot/var/lib/dpkg"} "$@"; }
 
 # linked_libraries FILE...: as ldd, which cannot read a program of another architecture. Fails if a library is missing.
+# Leaves out the program's own C++ runtime, which scripts/install-tree has copied.
 linked_libraries() {
-  local file
+  local file name path
   for file in "$@"; do ${EMULATOR:+"$EMULATOR"} "$sysroot$loader" --list "$file"; done |
-    awk '$2 == "=>" && $1 !~ /^\// { print $3 }' | sort -u
+    awk '$2 == "=>" && $1 !~ /^\// { print $1, $3 }' |
+    while read -r name path; do [ -f "$runtime/$name" ] || echo "$path"; done | sort -u
 }
 
 # bundle DIR FILE...
@@ -55,4 +58,10 @@ bundle_licences() {
     # shellcheck disable=SC2086  # a word each
     query_packages --show --showformat '${Package}: apt-get source ${source:Package}=${source:Version}\n' $packages
   } > "$1/SOURCES"
+  [ -d "$runtime" ] || return 0
+  local compiler release
+  read -r compiler release < "$runtime/COMPILER"
+  [ "$compiler" = GNU ] || refuse "$program has the C++ runtime of an unknown release of GCC. Build it with GCC"
+  cp "$sysroot/usr/share/doc/libstdc++6/copyright" "$1/gcc" # It has the GCC Runtime Library Exception.
+  echo "libstdc++ and libgcc_s are from GCC $release. https://gcc.gnu.org/releases.html has its source." >> "$1/SOURCES"
 }

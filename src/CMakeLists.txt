@@ -99,7 +99,7 @@ castellan_library(cli LINK Iconv::Iconv nlohmann_json::nlohmann_json
 add_executable(castellan main.cc)
 target_link_libraries(castellan PRIVATE castellan_cli)
 # The .deb keeps the libraries there whose names change between releases of Debian (packaging/deb/build).
-set_target_properties(castellan PROPERTIES BUILD_RPATH /usr/lib/castellan)
+set_property(TARGET castellan APPEND PROPERTY BUILD_RPATH /usr/lib/castellan)
 if(CASTELLAN_PLANTED_FAULTS)
   find_package(CLI11 REQUIRED)
   add_executable(castellan-sim sim/main.cc sim/command_line.cc)
@@ -112,8 +112,7 @@ if(CASTELLAN_PLANTED_FAULTS)
 endif()
 
 # At -O2, gcc reports unreachable paths of std::vector's resize and assign, in wire::Writer::extend and report_log.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13
-   AND CMAKE_BUILD_TYPE STREQUAL "Release")
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_BUILD_TYPE STREQUAL "Release")
   foreach(NAME broker partition runtime)
     target_compile_options(castellan_${NAME} PRIVATE -Wno-array-bounds)
   endforeach()

@@ -57,7 +57,7 @@ jobs:
     timeout-minutes: 90
     container: debian:13
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates clang git make
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates clang-22 git make
       - uses: actions/checkout@v4
       - uses: actions/cache/restore@v4
         id: cache
@@ -65,8 +65,8 @@ jobs:
           path: /var/cache/ci/ccache
           key: clang-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: clang-
-      - run: scripts/setup build
-      - run: cmake -S . -B build/clang -DCMAKE_CXX_COMPILER=clang++ -DCMAKE_COMPILE_WARNING_AS_ERROR=ON
+      - run: scripts/setup build && echo "$PWD/build/toolchain/bin" >> "$GITHUB_PATH"
+      - run: cmake -S . -B build/clang --toolchain cmake/clang.cmake -DCMAKE_COMPILE_WARNING_AS_ERROR=ON
       - run: cmake --build build/clang -j "$(nproc)"
       - run: ctest --test-dir build/clang --output-on-failure -j "$(nproc)"
       - run: cmake --install build/clang --prefix "$RUNNER_TEMP/castellan"

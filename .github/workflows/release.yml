@@ -40,6 +40,9 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           name: release
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.14"
       - name: Verify the checksums
         run: cd "${GITHUB_REF_NAME#v}" && sha256sum --check SHA256SUMS
       - name: Restart a node of a secured cluster from the wheel

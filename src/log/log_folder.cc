@@ -37,7 +37,7 @@ Result<void> FolderSync::run() {
 void LogFolder::keep_unsynced_files(std::span<const std::shared_ptr<io::File>> files) {
   for (const auto& file : files) {
     // Each flush adds its segments again.
-    if (std::ranges::find(unsynced_files_, file) == unsynced_files_.end()) unsynced_files_.push_back(file);
+    if (!std::ranges::contains(unsynced_files_, file)) unsynced_files_.push_back(file);
   }
 }
 

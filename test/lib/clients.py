@@ -20,8 +20,8 @@ from lib import conda, maven
 from lib.paths import INTEROP, ROOT, need_program, skip
 
 SOURCES = ROOT / "test" / "interop" / "clients"
-PYTHON_PACKAGES = ["confluent-kafka==2.16.1", "kafka-python==3.0.12", "aiokafka==0.14.0", "cramjam==2.14.0", "python-snappy==0.7.3",
-                   "lz4==4.4.5", "zstandard==0.25.0"]
+PYTHON_PACKAGES = ["confluent-kafka==2.16.2", "kafka-python==3.0.13", "aiokafka==0.15.0", "cramjam==2.15.1", "python-snappy==0.7.3",
+                   "lz4==4.4.5", "zstandard==0.26.0"]
 
 
 def _once(name, key, work):
@@ -77,7 +77,7 @@ def _librdkafka():
     if not Path("/usr/include/librdkafka/rdkafkacpp.h").exists():
         skip("needs librdkafka-dev: not installed")
     return [_once("librdkafka", _hash(source), lambda folder: _run_or_skip(
-        "g++", [need_program("g++"), "-std=c++20", "-O1", "-o", folder / "client", source, "-lrdkafka++"])) / "client"]
+        "g++", [need_program("g++"), "-std=c++23", "-O1", "-o", folder / "client", source, "-lrdkafka++"])) / "client"]
 
 
 def _go():
@@ -85,7 +85,7 @@ def _go():
     go = shutil.which("go")
     if go and subprocess.run([go, "env", "GOTOOLCHAIN"], capture_output=True, text=True, cwd="/").stdout.strip():
         return go
-    return conda.environment("go", ["go-nocgo=1.26"]) / "bin/go"
+    return conda.environment("go", ["go-nocgo"]) / "bin/go"
 
 
 def go_program(source):

@@ -11,8 +11,8 @@ from pathlib import Path
 from lib import clients, maven
 from lib.paths import ROOT, need_program
 
-PYTEST = "pytest==8.3.4"
-JUNIT = "org.junit.platform:junit-platform-console-standalone:1.11.4"
+PYTEST = "pytest==9.2.0"
+JUNIT = "org.junit.platform:junit-platform-console-standalone:6.1.3"
 
 
 def example(language: str, words: str = "") -> str:

@@ -13,7 +13,7 @@ VERSION = "4.4.0"
 OLDEST_VERSION = "3.7.2"  # from which a cluster can migrate
 ARTIFACTS = {"kafka": ["kafka_2.13", "kafka-tools"], "applications": ["kafka-streams", "connect-runtime"]}
 TOO_LARGE = "<exclusions><exclusion><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></exclusion></exclusions>"  # stores lie in memory here
-LOG4J = ("org.apache.logging.log4j", "log4j-slf4j-impl", "2.25.3")
+LOG4J = ("org.apache.logging.log4j", "log4j-slf4j-impl", "2.26.1")
 LOGGING = Path(__file__).resolve().parent / "log4j2.xml"
 CLASS_ARCHIVE = INTEROP / f"kafka-{VERSION}" / "classes.jsa"  # class_archive.py makes it
 QUICK = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", "-Xlog:disable",

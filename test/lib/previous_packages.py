@@ -2,12 +2,11 @@
 # Castellan authors
 """The packages of the previous release, built by that release's own scripts from its program."""
 
-import os
 import subprocess
 from pathlib import Path
 
 from lib.paths import ROOT
-from lib.previous_release import COMMIT, previous_binary
+from lib.previous_release import COMMIT, debian_tools, previous_binary
 from lib.secure import run
 
 
@@ -19,5 +18,5 @@ def build(kind: str, folder: Path) -> Path:
         run("tar", "-xC", tree, given=run("git", "-C", ROOT, "archive", COMMIT))
     time = run("git", "-C", ROOT, "log", "-1", "--format=%ct", COMMIT).decode().strip()
     command = [tree / "packaging" / kind / "build", "--program", program]
-    variables = os.environ | {"SOURCE_DATE_EPOCH": time}
+    variables = debian_tools() | {"SOURCE_DATE_EPOCH": time}
     return Path(subprocess.check_output(command, env=variables, text=True, timeout=600).strip())

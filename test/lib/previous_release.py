@@ -7,6 +7,7 @@ repository's history, once.
 """
 
 import os
+import platform
 import subprocess
 from pathlib import Path
 
@@ -14,6 +15,12 @@ from lib.paths import INTEROP, ROOT, skip
 
 COMMIT = "06663959"  # release 1.1.0
 RELEASE_1_0_0 = "0aa70c6f"
+
+
+def debian_tools() -> dict[str, str]:
+    """Returns an environment that prefers Debian's compiler and C++ runtime, which those releases were made for."""
+    libraries = f"/usr/lib/{platform.machine()}-linux-gnu"
+    return os.environ | {"PATH": f"/usr/bin:{os.environ['PATH']}", "LD_LIBRARY_PATH": libraries}
 
 
 def previous_binary(commit: str = COMMIT) -> Path:
@@ -29,5 +36,6 @@ def previous_binary(commit: str = COMMIT) -> Path:
             skip(f"needs commit {commit}: it is not in this repository's history")
         tree.mkdir(parents=True, exist_ok=True)
         subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
-        subprocess.run([tree / "scripts" / "build", "castellan"], check=True, stdout=subprocess.DEVNULL)
+        build = [tree / "scripts" / "build", "castellan"]
+        subprocess.run(build, check=True, stdout=subprocess.DEVNULL, env=debian_tools())
     return program

@@ -2,8 +2,6 @@
 # Castellan authors
 """A process of `castellan dev --json --control`."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

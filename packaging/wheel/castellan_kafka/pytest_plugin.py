@@ -2,8 +2,6 @@
 # Castellan authors
 """The fixtures castellan_node and castellan_cluster. pytest loads this module by its entry point."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator
 from typing import Any
 

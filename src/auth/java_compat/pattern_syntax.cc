@@ -115,7 +115,7 @@ class JavaPatternReader {
     const std::string braced = rest_.starts_with('{') ? take_through('}') : '{' + take(1) + '}';
     if (!braced.ends_with('}')) return refuse("the name of a class lacks its }");
     std::string_view name = std::string_view(braced).substr(1, braced.size() - 2);
-    if (std::ranges::count(posix_classes, name) > 0)
+    if (std::ranges::contains(posix_classes, name))
       return ClassItem{fmt::format("[:{}{}:]", letter == 'P' ? "^" : "", words::lower_case(name)), true};
     for (const auto& [java, pcre] : unicode_classes) {
       if (name == java) name = pcre;

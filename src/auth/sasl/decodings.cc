@@ -46,7 +46,7 @@ Initiator with_each_decoding(const LoginModule& module, const std::function<Init
   for (const Decoding decoding : all_decodings) {
     LoginModule decoded = module;
     for (const char* key : {"username", "password"}) decoded.options[key] = decoded_as(decoding, module.option(key));
-    if (std::ranges::count(seen, decoded.options) > 0) continue;
+    if (std::ranges::contains(seen, decoded.options)) continue;
     seen.push_back(decoded.options);
     candidates->initiators.push_back(make(decoded));
   }

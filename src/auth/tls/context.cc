@@ -85,7 +85,7 @@ Result<void> set_versions_and_suites(SSL_CTX* native, const SecuritySettings& se
   const auto versions = settings.list("ssl.enabled.protocols");
   bool twelve = versions.empty() || std::ranges::count(versions, "TLSv1.2");
   bool thirteen =
-      versions.empty() ? settings.text("ssl.protocol") != "TLSv1.2" : std::ranges::count(versions, "TLSv1.3") > 0;
+      versions.empty() ? settings.text("ssl.protocol") != "TLSv1.2" : std::ranges::contains(versions, "TLSv1.3");
   if (!twelve && !thirteen)
     return settings.refuse("ssl.enabled.protocols",
                            "it has neither TLSv1.2 nor TLSv1.3, and older ones are not spoken");

@@ -16,7 +16,7 @@ void log_refusal(Processor& processor, const Request& request, const ProducedBat
                               INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE,     UNSUPPORTED_FOR_MESSAGE_FORMAT};
   const auto& response = batch.response;
   const auto error = static_cast<ErrorCode>(response.error_code);
-  if (std::ranges::count(logged, error) == 0) return;
+  if (!std::ranges::contains(logged, error)) return;
   const auto partition = processor.partitions().hosted(batch.id);
   if (!partition) return;
   const auto& reason =

@@ -60,7 +60,7 @@ class MetadataTopic : private MetadataReader::Listener {
   bool is_loaded(const TopicIdPartition& partition) const;
   // Its metadata partition has been read to its end. It may be a summary.
   bool has_read(const TopicIdPartition& partition) const;
-  bool has_read_all() const { return !loaded_.empty() && std::ranges::count(loaded_, false) == 0; }
+  bool has_read_all() const { return !loaded_.empty() && !std::ranges::contains(loaded_, false); }
   // After a success the record is committed, and the catalog has applied it or dropped it as an invalid transition.
   // It retries for 30 s. After an error the record may still be committed later.
   void publish(const catalog::RemoteSegment& segment, io::Done<> done, const catalog::Headers& headers = {});

@@ -97,8 +97,7 @@ Result<std::vector<GroupListing>> list_groups(Admin& admin, const Names& states,
     };
     auto response = ask(types);
     // A server that knows no types has classic groups alone.
-    if (!response && response.error().code == ErrorCode::UNSUPPORTED_VERSION &&
-        std::ranges::count(types, "Classic") > 0)
+    if (!response && response.error().code == ErrorCode::UNSUPPORTED_VERSION && std::ranges::contains(types, "Classic"))
       response = ask({});
     if (!response) return unexpected(response.error());
     TRY_VOID(outcome(response->error_code));

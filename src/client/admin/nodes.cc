@@ -50,7 +50,7 @@ Result<Voters> describe_voters(Admin& admin) {
 Result<RemainingVoters> count_remaining_voters(Admin& admin, const Voters& before, const Ids& leaving) {
   const auto remains = [&](const Voter& voter) {
     const auto earlier = std::ranges::find(before, voter.id, &Voter::id);
-    return std::ranges::count(leaving, voter.id) == 0 && voter.caught_up_at >= 0 &&
+    return !std::ranges::contains(leaving, voter.id) && voter.caught_up_at >= 0 &&
            (earlier == before.end() || earlier->caught_up_at != voter.caught_up_at);
   };
   for (const auto deadline = Deadline::in(voter_wait);;) {

@@ -76,7 +76,7 @@ inline std::vector<std::string> decodings_of(std::string_view text) {
   std::vector<std::string> results;
   for (const Decoding decoding : all_decodings) {
     std::string result = decoded_as(decoding, text);
-    if (std::ranges::count(results, result) == 0) results.push_back(std::move(result));
+    if (!std::ranges::contains(results, result)) results.push_back(std::move(result));
   }
   return results;
 }

@@ -43,7 +43,7 @@ Result<void> validate_listener_prefix(std::string_view key) {
   }
   constexpr std::string_view mechanisms[] = {"gssapi", "oauthbearer", "plain", "scram-sha-256", "scram-sha-512"};
   const std::string_view mechanism = mechanism_in(key);
-  if (mechanism.empty() || std::ranges::count(mechanisms, mechanism) > 0) return {};
+  if (mechanism.empty() || std::ranges::contains(mechanisms, mechanism)) return {};
   return fail(ErrorCode::INVALID_REQUEST, "{} has no effect, because its SASL mechanism is unknown. Use one of {}",
               loggable_key(key), fmt::join(mechanisms, ", "));
 }

@@ -36,7 +36,7 @@ void RunningBroker::describe(Broker& broker, int limit_percent) const {
   broker.largest_new_replica = std::max<int64_t>(room, -1);
   broker.other_bytes = 0;
   broker.capacity = Broker::unknown_capacity;
-  if (std::ranges::count(disks, 0, &Disk::total_bytes) > 0) return;
+  if (std::ranges::contains(disks, 0, &Disk::total_bytes)) return;
   broker.capacity = 0;
   for (const Disk& disk : disks) {
     broker.capacity += disk.replica_bytes;

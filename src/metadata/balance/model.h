@@ -78,7 +78,7 @@ struct Model {
 
 inline int64_t percent_of(int64_t bytes, int percent) { return bytes / 100 * percent + bytes % 100 * percent / 100; }
 
-inline bool contains(const BrokerIds& ids, int32_t id) { return std::ranges::find(ids, id) != ids.end(); }
+inline bool contains(const BrokerIds& ids, int32_t id) { return std::ranges::contains(ids, id); }
 inline bool has_any(const BrokerIds& ids, const BrokerIds& others) {
   return std::ranges::find_first_of(ids, others) != ids.end();
 }

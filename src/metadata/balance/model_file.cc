@@ -172,7 +172,7 @@ class ModelReader final : public JsonEvents {
 
   bool add_broker() {
     if (broker_.id < 0) return refuse("it needs an \"id\"");
-    if (std::ranges::count(model.brokers, broker_.id, &Broker::id) > 0)
+    if (std::ranges::contains(model.brokers, broker_.id, &Broker::id))
       return refuse(fmt::format("broker {} is listed twice", broker_.id));
     model.brokers.push_back(broker_);
     return true;

@@ -42,7 +42,7 @@ void Placement::number_racks() {
 }
 
 bool Placement::holds(uint32_t partition, uint32_t broker) const {
-  return std::ranges::find(replicas_[partition], broker) != replicas_[partition].end();
+  return std::ranges::contains(replicas_[partition], broker);
 }
 
 bool Placement::can_take(uint32_t partition, uint32_t broker) const {

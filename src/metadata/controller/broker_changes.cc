@@ -168,7 +168,7 @@ ControllerResult begin_directory_failure(const Context& context, const image::Br
                                          const std::vector<DirectoryId>& failed) {
   auto record = registration_change(broker);
   for (const DirectoryId id : broker.log_dirs) {
-    if (std::ranges::count(failed, id) == 0) record.log_dirs.push_back(id.value);
+    if (!std::ranges::contains(failed, id)) record.log_dirs.push_back(id.value);
   }
   const auto is_affected = [id = broker.id, failed](const Context& /*context*/, const image::Partition& partition) {
     return image::contains(partition.isr(), id) && std::ranges::count(failed, partition.directory_of(id)) > 0;

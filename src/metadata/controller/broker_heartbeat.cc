@@ -132,9 +132,8 @@ class HeartbeatHandler {
   std::vector<DirectoryId> failed_directories() const {
     std::vector<DirectoryId> failed;
     if (!context_.metadata_version().directory_assignment_supported()) return failed;
-    std::ranges::copy_if(broker_.log_dirs, std::back_inserter(failed), [this](DirectoryId id) {
-      return std::ranges::count(request_.offline_log_dirs, id.value) > 0;
-    });
+    std::ranges::copy_if(broker_.log_dirs, std::back_inserter(failed),
+                         [this](DirectoryId id) { return std::ranges::contains(request_.offline_log_dirs, id.value); });
     return failed;
   }
 

@@ -92,7 +92,7 @@ bool is_administrative(wire::ApiKey api) {
   using enum wire::ApiKey;
   constexpr std::array of_nodes{BROKER_REGISTRATION, BROKER_HEARTBEAT,        CONTROLLER_REGISTRATION,
                                 ALTER_PARTITION,     ASSIGN_REPLICAS_TO_DIRS, ALLOCATE_PRODUCER_IDS};
-  return std::ranges::count(of_nodes, api) == 0;
+  return !std::ranges::contains(of_nodes, api);
 }
 
 std::vector<std::string> change_notes(const image::Image& before, const MetadataRecords& records) {

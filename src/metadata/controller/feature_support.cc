@@ -47,7 +47,7 @@ Result<void> check_controllers(const Context& context, std::string_view feature,
   for (const auto& [id, controller] : cluster.controllers) {
     const auto reason = unsupported_because(controller.features, feature, level);
     if (id == context.settings.node_id || !reason) continue;
-    const bool is_voter = std::ranges::find(context.voters, id) != context.voters.end();
+    const bool is_voter = std::ranges::contains(context.voters, id);
     // With a broker of the same id, the fetches are that broker's, and its registration shows what the node supports.
     if (!is_voter && (cluster.broker(id) != nullptr || !context.may_be_fetching(id))) {
       departed.insert(id);

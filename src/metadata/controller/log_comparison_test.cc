@@ -185,7 +185,7 @@ TEST(LogComparison, follows_its_table) {
                           .mode = each.mode,
                           .waited = std::chrono::seconds(each.waited_seconds),
                           .timeout = std::chrono::seconds(30)};
-    for (int32_t id = 1; Candidate & candidate : comparison.candidates) candidate.id = NodeId{id++};
+    for (int32_t id = 1; Candidate& candidate : comparison.candidates) candidate.id = NodeId{id++};
     const Verdict verdict = compare_logs(comparison);
     EXPECT_EQ(verdict.action, each.expected.action) << each.name;
     EXPECT_EQ(verdict.broker.value, each.expected.broker.value) << each.name;

@@ -31,8 +31,8 @@ bool SlicedChanges::is_departing(NodeId broker) const {
 }
 
 bool SlicedChanges::is_failing(DirectoryId directory) const {
-  return std::ranges::any_of(
-      changes_, [&](const auto& change) { return std::ranges::count(change->directories, directory) > 0; });
+  return std::ranges::any_of(changes_,
+                             [&](const auto& change) { return std::ranges::contains(change->directories, directory); });
 }
 
 }  // namespace castellan::controller

@@ -22,7 +22,7 @@ inline constexpr uint32_t lease_confirmation_tag = 17231;
 inline RawTaggedField encode_confirmation_request() { return {.tag = lease_confirmation_tag}; }
 
 inline bool asks_for_confirmation(std::span<const RawTaggedField> fields) {
-  return std::ranges::count(fields, lease_confirmation_tag, &RawTaggedField::tag) > 0;
+  return std::ranges::contains(fields, lease_confirmation_tag, &RawTaggedField::tag);
 }
 
 inline RawTaggedField encode_confirmation_offset(int64_t offset) {

@@ -40,7 +40,7 @@ bool PartitionCatalog::add(RemoteSegment segment) {
   if (const SegmentPtr known = find(segment.id)) {
     if (known->state != SegmentState::copy_started) return false;
     erase(*known);
-  } else if (std::ranges::find(last_deleted_, segment.id) != last_deleted_.end()) {
+  } else if (std::ranges::contains(last_deleted_, segment.id)) {
     return false;
   }
   if (!summary_) {

@@ -12,11 +12,11 @@ namespace castellan::partition {
 bool Eligibility::counts_as_complete() const {
   // Without the ELR feature, a leaderless partition keeps such a replica in its ISR.
   const bool isr_counts = leader == no_node && !is_recovering;
-  return std::ranges::count(elr, self) > 0 || (isr_counts && std::ranges::count(isr, self) > 0);
+  return std::ranges::contains(elr, self) || (isr_counts && std::ranges::contains(isr, self));
 }
 
 bool Eligibility::others_have_records() const {
-  return !isr.empty() && std::ranges::count(isr, self) == 0 && std::ranges::count(elr, self) == 0;
+  return !isr.empty() && !std::ranges::contains(isr, self) && !std::ranges::contains(elr, self);
 }
 
 MissingFolder decide_missing_folder(const Eligibility& eligibility, bool is_remembered) {
@@ -30,7 +30,7 @@ MissingFolder decide_missing_folder(const Eligibility& eligibility, bool is_reme
 bool is_folder_due(const Eligibility& eligibility, Replica::Folder folder) {
   if (folder == Replica::Folder::deferred) return eligibility.leader != no_node;
   if (folder == Replica::Folder::ambiguous) {
-    const bool is_kept_out = eligibility.has_resigned && std::ranges::count(eligibility.isr, eligibility.self) == 0;
+    const bool is_kept_out = eligibility.has_resigned && !std::ranges::contains(eligibility.isr, eligibility.self);
     return eligibility.leader != no_node && (eligibility.others_have_records() || is_kept_out);
   }
   if (folder != Replica::Folder::lost) return false;

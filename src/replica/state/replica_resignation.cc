@@ -19,7 +19,7 @@ constexpr std::chrono::seconds min_resignation_time{1};
 constexpr std::chrono::seconds max_resignation_backoff{8};
 constexpr std::chrono::seconds resignations_are_related_within{15};
 
-bool has_node(std::span<const NodeId> nodes, NodeId node) { return std::ranges::find(nodes, node) != nodes.end(); }
+bool has_node(std::span<const NodeId> nodes, NodeId node) { return std::ranges::contains(nodes, node); }
 
 }  // namespace
 

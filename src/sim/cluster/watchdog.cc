@@ -96,7 +96,7 @@ void Watchdog::check_idle_followers(BrokerMachine& broker) {
     for (const NodeId id : shrink ? state.isr() : std::vector<NodeId>{}) {
       const auto* follower = partition->state().follower(id);
       if (!follower || !follower->repeated || now > follower->repeated->last().at + lag_max) continue;
-      if (std::ranges::count(shrink->isr, id, &partition::ReplicaInfo::id) > 0) continue;
+      if (std::ranges::contains(shrink->isr, id, &partition::ReplicaInfo::id)) continue;
       environment_.report.violate("idle followers", "the next record of {} would take broker {} out of the ISR",
                                   name.text(), id);
     }

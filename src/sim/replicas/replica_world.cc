@@ -230,7 +230,7 @@ bool ReplicaWorld::everybody_in_sync() const {
 
 // No partition rests on what it has: it is out of sync with all.
 bool ReplicaWorld::needs_nothing_of(int broker) const {
-  const auto has = [&](const auto& ids) { return std::ranges::find(ids, NodeId{broker}) != ids.end(); };
+  const auto has = [&](const auto& ids) { return std::ranges::contains(ids, NodeId{broker}); };
   for (int32_t index = 0; index < partitions(); ++index) {
     const auto& now = metadata(index);
     if (now.leader() == no_node || has(now.isr()) || has(now.elr()) || has(now.last_known_elr())) return false;
@@ -323,7 +323,7 @@ void ReplicaWorld::reassign(Prng& own) {
   std::vector<int32_t> replicas;
   while (replicas.size() < 3) {
     const int32_t id = static_cast<int32_t>(own.below(brokers_.size())) + 1;
-    if (std::ranges::find(replicas, id) == replicas.end()) replicas.push_back(id);
+    if (!std::ranges::contains(replicas, id)) replicas.push_back(id);
   }
   if (trace) trace("partition {} is to have replicas {}, {}, {}", index, replicas[0], replicas[1], replicas[2]);
   wire::AlterPartitionReassignmentsRequest request;

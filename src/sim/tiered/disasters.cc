@@ -27,7 +27,7 @@ std::map<TopicPartition, std::pair<int64_t, int64_t>> offloaded_ranges(Cluster& 
 int64_t highest_surviving_start(Cluster& cluster, const TopicPartition& name, const std::vector<NodeId>& victims) {
   int64_t highest = 0;
   for (const NodeId id : cluster.metadata(name).replicas()) {
-    if (std::ranges::count(victims, id) == 0)
+    if (!std::ranges::contains(victims, id))
       highest = std::max(highest, cluster.log_of(id.value, name)->log_start_offset());
   }
   return highest;

@@ -126,7 +126,7 @@ void check_comparison(Environment& environment, Environment& drill, Cluster& sec
   };
   for (const objects::BucketIndex::Folder& folder : index.folders) {
     const TopicPartition name{folder.topic, folder.partition.index};
-    const bool is_reported = std::ranges::count(missed, name, &objects::MissedUploads::partition) > 0;
+    const bool is_reported = std::ranges::contains(missed, name, &objects::MissedUploads::partition);
     if (!is_reported && std::ranges::any_of(folder.objects, is_later_upload))
       return environment.report.violate("one owner", "a take-over would drop later uploads of {}", name.text());
   }

@@ -48,7 +48,7 @@ std::vector<int32_t> Admin::any_replicas() {
   std::vector<int32_t> replicas;
   while (std::ssize(replicas) < clients_.environment.plan.replication_factor) {
     const int32_t id = any_broker();
-    if (std::ranges::find(replicas, id) == replicas.end()) replicas.push_back(id);
+    if (!std::ranges::contains(replicas, id)) replicas.push_back(id);
   }
   return replicas;
 }

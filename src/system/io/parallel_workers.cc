@@ -27,7 +27,7 @@ void ParallelWorkers::set_threads(size_t count) {
 void ParallelWorkers::when_idle(std::function<void()> then) {
   {
     const std::lock_guard lock(mutex_);
-    if (std::ranges::count(busy_, true) > 0) {
+    if (std::ranges::contains(busy_, true)) {
       on_idle_ = std::move(then);
       return;
     }
@@ -65,7 +65,7 @@ void ParallelWorkers::run_next(size_t number, Workers& thread) {
     return thread.run([this, number, &thread] { run_next(number, thread); });
   }
   busy_[number] = false;
-  const auto then = std::ranges::count(busy_, true) == 0 ? std::exchange(on_idle_, nullptr) : nullptr;
+  const auto then = !std::ranges::contains(busy_, true) ? std::exchange(on_idle_, nullptr) : nullptr;
   lock.unlock();
   if (then) then();
 }

@@ -117,7 +117,7 @@ Result<void> check_deleted_keys(Invocation& run, const Entities& entities, const
     if (config::find_key(scope, key) != nullptr || (is_broker && suggestion.empty())) continue;
     const auto settings = describe_configs(run.admin(), type, {entities.names.front()}).front();
     if (!settings && settings.error().code == ErrorCode::REQUEST_TIMED_OUT) return unexpected(settings.error());
-    if (settings && std::ranges::count(*settings, key, &Setting::name) == 0)
+    if (settings && !std::ranges::contains(*settings, key, &Setting::name))
       return mistake("Unknown {} config name: {}.{}", entities.singular(), key, suggestion);
   }
   return {};
@@ -134,7 +134,7 @@ Result<void> alter_resource(Invocation& run, const Entities& entities, const Con
     TRY(const Settings loggers, describe_configs(run.admin(), type, entities.names).front());
     Names unknown;
     for (const SettingChange& change : changes) {
-      if (std::ranges::find(loggers, change.key, &Setting::name) == loggers.end()) unknown.push_back(change.key);
+      if (!std::ranges::contains(loggers, change.key, &Setting::name)) unknown.push_back(change.key);
     }
     if (!unknown.empty()) return mistake("Invalid broker logger(s): {}", joined(unknown));
   }

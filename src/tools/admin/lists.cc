@@ -45,8 +45,8 @@ std::string joined(const Partitions& partitions, std::string_view between) {
   return joined(names, between);
 }
 
-bool contains(const Names& names, std::string_view name) { return std::ranges::find(names, name) != names.end(); }
-bool contains(const Ids& ids, int32_t id) { return std::ranges::find(ids, id) != ids.end(); }
+bool contains(const Names& names, std::string_view name) { return std::ranges::contains(names, name); }
+bool contains(const Ids& ids, int32_t id) { return std::ranges::contains(ids, id); }
 
 Result<Names> principals(const Names& texts) {
   Names all;

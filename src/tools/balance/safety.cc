@@ -230,7 +230,7 @@ Result<Names> objections_for_metadata_log(Session& session, int32_t broker, cons
     const Names paths = config::split_list(settings[key]);
     if (configured.empty() && !paths.empty()) configured = paths.front();
   }
-  const bool has_folder = listed.details && std::ranges::count(listed.details->folders, metadata_log_folder) > 0;
+  const bool has_folder = listed.details && std::ranges::contains(listed.details->folders, metadata_log_folder);
   if (!has_folder && !may_lie_in(configured, path)) {
     session.say(
         fmt::format("The metadata log of node {} is in {}. Keep the disk of that directory.", broker, configured));

@@ -129,7 +129,7 @@ Result<void> prepare(config::ConfigMap& variables, const io::FileSystem& files) 
 bool is_own_variable(std::string_view name) {
   if (std::ranges::any_of(key_aliases, [name](const auto& alias) { return alias.first == name; })) return true;
   if (name.starts_with("KAFKA_TLS_") && name.ends_with("_CLIENT_AUTH")) return true;
-  return words::skip(name, "KAFKA_") && std::ranges::count(own_variables, name) > 0;
+  return words::skip(name, "KAFKA_") && std::ranges::contains(own_variables, name);
 }
 
 config::ConfigMap settings_of(const config::ConfigMap& variables, bool with_aliases) {

@@ -166,7 +166,7 @@ class ListenerSetup {
     if (variable(of_passwords).empty()) {
       const std::string warning = fmt::format(
           "{} is not set, so the password is the well-known default of bitnami/kafka. Set it", of_passwords);
-      if (std::ranges::count(plan_.warnings, warning) == 0) plan_.warnings.push_back(warning);
+      if (!std::ranges::contains(plan_.warnings, warning)) plan_.warnings.push_back(warning);
     }
     const std::string user = variable(of_users, default_user), password = variable(of_passwords, "bitnami");
     if (!of_users.ends_with('S')) return std::vector<Account>{{user, password}};
@@ -188,7 +188,7 @@ class ListenerSetup {
     const std::string option =
         fmt::format(R"(--add-scram={}=[name="{}",password="{}"])", mechanism, account.user, account.password);
     auto& options = plan_.format_options;
-    if (std::ranges::count(options, option) == 0) options.insert(of_node ? options.end() : options.begin(), option);
+    if (!std::ranges::contains(options, option)) options.insert(of_node ? options.end() : options.begin(), option);
     return {};
   }
 

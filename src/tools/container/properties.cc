@@ -41,8 +41,8 @@ config::ConfigMap settings_of_variables(const config::ConfigMap& variables, bool
   for (const auto& [variable, value] : variables) {
     std::string_view name = variable;
     if (name.starts_with("KAFKA_CFG_") || (is_bitnami && bitnami::is_own_variable(name))) continue;
-    if (std::ranges::count(secret_variables, name, &SecretVariable::name) > 0) continue;
-    if (!words::skip(name, "KAFKA_") || std::ranges::count(variables_without_key, name) > 0) continue;
+    if (std::ranges::contains(secret_variables, name, &SecretVariable::name)) continue;
+    if (!words::skip(name, "KAFKA_") || std::ranges::contains(variables_without_key, name)) continue;
     settings[key_of_variable(name)] = value;
   }
   // Templates leave it empty on controllers, and Testcontainers for .NET ends it with a comma.

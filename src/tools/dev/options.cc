@@ -103,7 +103,7 @@ Result<ContainerAddress> read_container_address(const std::string& text) {
 Result<void> read_access(const Parsed& parsed, Options& options) {
   for (const std::string& text : parsed.values("--user")) {
     TRY(User user, read_user(text));
-    if (std::ranges::count(options.users, user.name, &User::name) > 0)
+    if (std::ranges::contains(options.users, user.name, &User::name))
       return mistake("--user names {} twice. Give each user once", user.name);
     options.users.push_back(std::move(user));
   }
@@ -211,7 +211,7 @@ Result<Options> read_options(const Parsed& parsed) {
     return mistake("--data is empty. Name a folder, or omit the option for a temporary folder");
   for (const std::string& text : parsed.values("--topic")) {
     TRY(TopicRequest topic, read_topic(text));
-    if (std::ranges::count(options.topics, topic.name, &TopicRequest::name) > 0)
+    if (std::ranges::contains(options.topics, topic.name, &TopicRequest::name))
       return mistake("--topic names {} twice. Give each topic once", topic.name);
     options.topics.push_back(std::move(topic));
   }

@@ -80,7 +80,7 @@ Result<wire::ApiVersionsResponse> versions_of(const io::Endpoint& address, const
 
 bool is_balancers_throttle(const client::admin::Setting& setting) {
   return setting.name == balance::replication_rates().mark ||
-         (std::ranges::count(balance::throttle_lists, setting.name) > 0 &&
+         (std::ranges::contains(balance::throttle_lists, setting.name) &&
           balance::is_marked(setting.value.value_or("")));
 }
 
@@ -89,7 +89,7 @@ bool is_throttle_rate(const client::admin::Setting& setting) {
 }
 
 bool is_throttle_list(const client::admin::Setting& setting) {
-  return std::ranges::count(balance::throttle_lists, setting.name) > 0 && !setting.value.value_or("").empty();
+  return std::ranges::contains(balance::throttle_lists, setting.name) && !setting.value.value_or("").empty();
 }
 
 void check_throttles(Admin& admin, const ClusterNotes& notes, Report& report) {

@@ -40,7 +40,7 @@ const config::Key* key_behind_prefixes(std::string_view name) {
 bool is_refused_class(const config::Key& key, const std::string& value) {
   if (value.empty()) return false;
   if (key.name == "authorizer.class.name") return value != "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
-  if (std::ranges::count(policy_keys, key.name) > 0) return true;
+  if (std::ranges::contains(policy_keys, key.name)) return true;
   // With a value of the right type, only a foreign class makes SecuritySettings fail.
   return config::parse_value(key, value) && !config::SecuritySettings::of({{std::string(key.name), value}});
 }
@@ -61,7 +61,7 @@ bool is_ignored_class(std::string_view key, const std::string& value) {
 
 bool is_ignored_value(const config::Key& key, const std::string& value) {
   // Castellan detects the type of a store, so these two keys get what they ask for.
-  if (std::ranges::count(keys_without_effect, key.name) == 0 || key.name.ends_with("store.type")) return false;
+  if (!std::ranges::contains(keys_without_effect, key.name) || key.name.ends_with("store.type")) return false;
   const auto parsed = config::parse_value(key, value);
   return parsed && *parsed != config::default_value(key);
 }

@@ -135,7 +135,7 @@ void report_corrupt_metadata(const Subject& subject, std::string_view problem, R
 
 void check_metadata_log(Subject& subject, Report& report) {
   // A running node has passed these checks, and writes the files meanwhile.
-  if (std::ranges::count(subject.locked_directories, subject.config.metadata_log_dir) > 0) return;
+  if (std::ranges::contains(subject.locked_directories, subject.config.metadata_log_dir)) return;
   MetadataLogChecks(subject, report).run();
 }
 

@@ -27,7 +27,7 @@ namespace {
 using client::admin::Route;
 using BrokerState = diagnosis::Broker::State;
 
-bool has_id(const client::admin::Ids& ids, NodeId id) { return std::ranges::count(ids, id.value) > 0; }
+bool has_id(const client::admin::Ids& ids, NodeId id) { return std::ranges::contains(ids, id.value); }
 
 // A hidden value is empty.
 config::ConfigMap values_in(const client::admin::Settings& described) {

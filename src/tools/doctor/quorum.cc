@@ -52,7 +52,7 @@ class QuorumChecks {
 
  private:
   void add(const io::Endpoint& address) {
-    if (std::ranges::count(addresses_, address) == 0) addresses_.push_back(address);
+    if (!std::ranges::contains(addresses_, address)) addresses_.push_back(address);
   }
 
   bool is_own(const io::Endpoint& address, const HostFacts& facts) const {
@@ -205,7 +205,7 @@ class QuorumChecks {
           config_.is_controller ? subject_.stored.voters.find(NodeId{voter.replica_id}) : nullptr;
       if (stored != nullptr && !voter.replica_directory_id.is_zero())
         return stored->key.directory.value == voter.replica_directory_id;
-      return std::ranges::count(known, voter.replica_id) > 0;
+      return std::ranges::contains(known, voter.replica_id);
     };
     if (std::ranges::any_of(leader.quorum->current_voters, is_known)) return;
     is_split_ = true;

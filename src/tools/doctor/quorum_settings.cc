@@ -21,7 +21,7 @@ void check_static_voters(const config::ServerConfig& config, Report& report) {
   const auto own = config.static_voters.find(config.node_id);
   if (own == config.static_voters.end()) return;
   const auto has_port = [&](const auto& listeners) {
-    return std::ranges::count(listeners, own->second.port, &config::Listener::port) > 0;
+    return std::ranges::contains(listeners, own->second.port, &config::Listener::port);
   };
   if (has_port(config.controller_listeners)) return;
   report.add(has_port(config.broker_listeners) ? Severity::error : Severity::warning, "quorum-settings",

@@ -29,7 +29,7 @@ std::string safe_sentence(std::string_view text) {
 void Report::add(Finding finding) {
   finding.problem = safe_sentence(finding.problem);
   finding.remedy = safe_sentence(finding.remedy);
-  if (std::ranges::count(findings_, finding) > 0) return;
+  if (std::ranges::contains(findings_, finding)) return;
   const auto place = std::ranges::upper_bound(findings_, finding.severity, {}, &Finding::severity);
   findings_.insert(place, std::move(finding));
 }

@@ -71,7 +71,7 @@ class ListenerChecks {
  public:
   ListenerChecks(const Subject& subject, std::string name, Report& report)
       : subject_(subject), config_(subject.config), name_(std::move(name)), report_(report) {
-    accepts_ = std::ranges::count(config_.listeners, name_, &config::Listener::name) > 0;
+    accepts_ = std::ranges::contains(config_.listeners, name_, &config::Listener::name);
     if (name_ == upper_case(config_.controller_listener_names.front()))
       mechanism_key_ = "sasl.mechanism.controller.protocol";
     else if (config_.is_broker && name_ == config_.inter_broker_listener_name)
@@ -213,7 +213,7 @@ class ListenerChecks {
     }
     if (!connects()) return true;
     const std::string& mechanism = config_.values.text(mechanism_key_);
-    if (accepts_ && std::ranges::count(enabled, mechanism) == 0)
+    if (accepts_ && !std::ranges::contains(enabled, mechanism))
       return refuse(fmt::format("{} is {}, but the listener enables only {}", mechanism_key_, mechanism,
                                 fmt::join(enabled, ", ")));
     if (subject_.offline && needs_server(mechanism)) return false;

@@ -166,7 +166,7 @@ bool check_each_key(const std::string& file, const config::ConfigMap& settings, 
 
 void check_shadowed_keys(const std::string& file, const config::ServerConfig& server, Report& report) {
   const std::string_view log_dir = server.given_text("log.dir");
-  if (!log_dir.empty() && server.given.contains("log.dirs") && std::ranges::count(server.log_dirs, log_dir) == 0) {
+  if (!log_dir.empty() && server.given.contains("log.dirs") && !std::ranges::contains(server.log_dirs, log_dir)) {
     report.warning("shadowed-setting",
                    fmt::format("{}: log.dir={} has no effect, because log.dirs={} overrides it", file, log_dir,
                                server.given_text("log.dirs")),

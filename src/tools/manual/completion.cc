@@ -71,7 +71,7 @@ std::string offer_choices(std::string_view value) {
 
 std::string offers_of(const Manual& manual, std::span<const std::string> words, bool is_script) {
   const auto chosen = std::ranges::find_if(manual.sections, [&](const Manual::Section& section) {
-    return section.command.empty() || std::ranges::count(words, section.command) > 0;
+    return section.command.empty() || std::ranges::contains(words, section.command);
   });
   const bool before_command = chosen == manual.sections.end();
   std::string offers;

@@ -36,7 +36,7 @@ Result<std::set<TopicId>> parse_owners(const objects::BucketIndex& index, const 
       return fail(ErrorCode::INVALID_REQUEST, "--owner names two unrelated owners; restore each in its own cluster");
     owners = index.related_owners(id);
   }
-  if (std::ranges::count(given, "none") > 0) owners.emplace();
+  if (std::ranges::contains(given, "none")) owners.emplace();
   return owners;
 }
 

@@ -72,7 +72,7 @@ class Preparation {
     end(1, fmt::format("castellan {}: {}\n{}", tool_.name, reason, help_pointer(tool_)));
   }
 
-  bool is_command(const std::string& word) const { return std::ranges::count(commands_, word) > 0; }
+  bool is_command(const std::string& word) const { return std::ranges::contains(commands_, word); }
 
   bool asks_for_help() const {
     // The arguments after a class name belong to the tool that run-class starts.
@@ -134,7 +134,7 @@ class Preparation {
   void refuse_second_value() {
     for (const GivenOption& option : line_.given) {
       const size_t next = option.value_position + 1;
-      if (std::ranges::count(line_.positionals, next) == 0) continue;
+      if (!std::ranges::contains(line_.positionals, next)) continue;
       const std::string& word = call_.arguments[next];
       const bool is_setting = option.value.contains('=') && word.contains('=');
       if (!is_setting && !option.is_one_of("--topic --input-topic --delete-internal-topic")) continue;

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""The checks of the build: CMake's search for headers, and scripts/headers."""
+"""The checks of the build: CMake's check of the compiler, its search for headers, and scripts/headers."""
 
 import json
 import subprocess
@@ -23,8 +23,13 @@ class BuildChecks(unittest.TestCase):
         self.assertEqual(done.returncode, exit_code, done.stdout)
         return " ".join(done.stdout.split())
 
+    def test_cmake_refuses_an_old_compiler(self) -> None:
+        compiler = ["-DCMAKE_CXX_COMPILER=g++", "-DCMAKE_CXX_COMPILER_ID=GNU", "-DCMAKE_CXX_COMPILER_VERSION=14.2.0"]
+        refusal = self.output_of("cmake", *compiler, "-P", ROOT / "cmake/compiler.cmake", exit_code=1)
+        self.assertIn("g++ has version 14.2.0, and the build needs GCC 16 or clang 22", refusal)
+
     def test_cmake_names_a_missing_header_and_an_old_boost(self) -> None:
-        project = "cmake_minimum_required(VERSION 3.25)\nproject(check NONE)\n"
+        project = "cmake_minimum_required(VERSION 4.4)\nproject(check NONE)\n"
         (self.folder / "CMakeLists.txt").write_text(f'{project}include("{ROOT}/cmake/header_libraries.cmake")\n')
         include = self.folder / "include"
         (include / "boost").mkdir(parents=True)

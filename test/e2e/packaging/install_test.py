@@ -8,7 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from lib.paths import ROOT, castellan_binary
+from lib.paths import ROOT, castellan_binary, skip
 
 
 def output(*command):
@@ -29,6 +29,15 @@ class Install(unittest.TestCase):
             output(ROOT / "scripts/install-tree", prefix, castellan_binary())
             for command in [script], ["sh", script], [script.with_suffix("")]:
                 self.assertRegex(output(*command, "random-uuid"), r"^[\w-]{22}$")
+
+    def test_the_installed_program_loads_the_installed_cxx_runtime(self):
+        if not castellan_binary().resolve().with_name("runtime").exists():
+            skip("the program uses the system's C++ runtime")
+        prefix = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        output(ROOT / "scripts/install-tree", prefix, castellan_binary())
+        libraries = output("ldd", prefix / "bin/castellan")
+        for name in "libstdc++.so.6", "libgcc_s.so.1":
+            self.assertIn(f"{name} => {prefix}/bin/../lib/castellan/{name} ", libraries)
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@ from pathlib import Path
 from lib.paths import ROOT
 
 SOURCES = "Parts of these packages are included.\nlibstdc++6: apt-get source gcc-12=1:12.2.0-14+deb12u1\n"
+SOURCES += "libstdc++ and libgcc_s are from GCC 16.2.0. Its site has its source.\n"
 CONTROL = "Package: castellan\nVersion: 1\nArchitecture: all\nMaintainer: nobody\nDescription: test\n"
 
 
@@ -50,7 +51,7 @@ class Sbom(unittest.TestCase):
         blobs = {"blobs/amd64": tarball, "blobs/arm64": tarball, "blobs/config": self.tree / "DEBIAN/control"}
         purl = "pkg:deb/debian/libstdc%2B%2B6@1%3A12.2.0-14%2Bdeb12u1?upstream=gcc-12"
         for package in deb, tarball, self.archive("image.tar", "w", blobs):
-            self.assertEqual(self.contents(package), [purl], package)
+            self.assertEqual(self.contents(package), [purl, "pkg:generic/gcc@16.2.0"], package)
         self.assertEqual(self.contents(self.archive("castellan-chart.tgz", "w:gz", {})), [])
 
     def test_an_archive_without_a_list_of_sources_is_refused(self):

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
 """scripts/setup on several kinds of system. Its PATH has only stand-ins for apt, dpkg's database, sudo and the
-compiler, so it changes nothing on this machine."""
+compiler. scripts/toolchain is a stand-in too, so it changes nothing on this machine."""
 
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -19,18 +20,20 @@ APT = {
     "apt-cache": VERSION.format(folder="offered", name="$2") + 'echo "  Candidate: ${version:-(none)}"',
     "dpkg-query": VERSION.format(folder="installed", name="$4") + '[ -n "$version" ] && echo "installed $version"',
 }
-BUILD_TOOLS = ["cmake", "ninja", "pkg-config", "git"]
+BUILD_TOOLS = ["ninja", "pkg-config", "git", "python3", "strip"]
 
 
 class Setup(unittest.TestCase):
     def setUp(self) -> None:
         self.system = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for folder in ("bin", "installed", "offered"):
+        for folder in ("bin", "installed", "offered", "scripts"):
             (self.system / folder).mkdir()
         for name in "bash cat dirname dpkg env grep mktemp rm sed tail".split():
             (self.system / "bin" / name).symlink_to(need_program(name))
         self.add_commands({**APT, "id": "echo 0", **dict.fromkeys(BUILD_TOOLS, "")})
         self.add_compiler()
+        shutil.copy(ROOT / "scripts/setup", self.system / "scripts")
+        self.add_commands({"../scripts/toolchain": 'echo "$*" > "$SYSTEM/tools"'})
 
     def add_commands(self, scripts: dict[str, str]) -> None:
         for name, script in scripts.items():
@@ -47,7 +50,7 @@ class Setup(unittest.TestCase):
     def setup(self, *groups: str, exit_code: int = 0, **variables: str) -> str:
         """Returns what it printed."""
         done = subprocess.run(
-            [ROOT / "scripts/setup", *groups],
+            [self.system / "scripts/setup", *groups],
             env={"PATH": str(self.system / "bin"), "SYSTEM": str(self.system), **variables},
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -66,6 +69,7 @@ class Setup(unittest.TestCase):
         self.set_versions("installed", {"libboost-dev": "", "libmimalloc2.0": "", "libmimalloc3": ""})
         self.assertEqual(self.setup("build", "test"), "")
         self.assertFalse((self.system / "apt.log").exists())
+        self.assertEqual((self.system / "tools").read_text(), "gcc cmake python\n")
 
     def test_debian_12_gets_a_newer_boost_than_its_default(self) -> None:
         self.set_versions("installed", {"libboost-dev": "1.74.0.3", "libboost1.81-dev": ""})
@@ -80,22 +84,22 @@ class Setup(unittest.TestCase):
         self.assertEqual(self.installed_by_apt(), ["libboost-dev", "libmimalloc3"])
 
     def test_a_system_without_mimalloc_builds(self) -> None:
-        self.set_versions("installed", {"cmake": ""})
+        self.set_versions("installed", {"ccache": ""})
         self.set_versions("offered", {"libmimalloc2.0": "", "libmimalloc3": ""})
         self.setup("build")
-        self.assertEqual(self.installed_by_apt(), ["cmake"])
+        self.assertEqual(self.installed_by_apt(), ["ccache"])
 
     def test_a_package_that_apt_lacks_is_named_and_the_others_are_installed(self) -> None:
-        self.set_versions("installed", {"clang-19": "", "clang": "", "lld-19": "", "lld": ""})
-        self.set_versions("offered", {"clang-19": "", "clang": "1:18.0-59", "lld-19": "", "lld": "1:21.1-1"})
-        self.assertIn("do not offer clang-19|clang>=1:19\n", self.setup("fuzz", exit_code=1))
+        self.set_versions("installed", {"clang-22": "", "clang": "", "lld-22": "", "lld": ""})
+        self.set_versions("offered", {"clang-22": "", "clang": "1:18.0-59", "lld-22": "", "lld": "1:23.1-1"})
+        self.assertIn("do not offer clang-22|clang>=1:22\n", self.setup("fuzz", exit_code=1))
         self.assertEqual(self.installed_by_apt(), ["lld"])
 
     def test_a_failure_of_apt_is_shown_with_another_way(self) -> None:
-        self.set_versions("installed", {"cmake": ""})
+        self.set_versions("installed", {"ccache": ""})
         for command in ("install", "update"):
             (self.system / f"fails-{command}").touch()
-            self.assertRegex(self.setup("build", exit_code=1), f"(?s)E: no {command}.*cmake.*environment.yml")
+            self.assertRegex(self.setup("build", exit_code=1), f"(?s)E: no {command}.*ccache.*environment.yml")
 
     def test_an_ordinary_user_installs_with_sudo(self) -> None:
         self.add_commands({"id": "echo 1000", "sudo": 'echo >> "$SYSTEM/sudo.log"; exec "$@"'})
@@ -120,6 +124,7 @@ class Setup(unittest.TestCase):
     def test_a_conda_environment_replaces_apt_for_the_build(self) -> None:
         self.set_versions("installed", {"libzstd-dev": ""})
         self.assertEqual(self.setup("build", CONDA_PREFIX=str(self.system)), "")
+        self.assertEqual((self.system / "tools").read_text(), "\n")
         self.add_compiler(without="snappy.h")
         self.assertRegex(self.setup("build", CONDA_PREFIX=str(self.system)), "snappy.h.*\n.*conda env update")
         self.assertEqual(self.installed_by_apt(), [])

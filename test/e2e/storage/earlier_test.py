@@ -33,8 +33,6 @@ def setUpModule():
 def unpack(name, node):
     """That node's directory of an archive, as the node's own."""
     with tarfile.open(EARLIER / f"{name}.tar.xz") as archive:
-        # Debian 12's Python 3.11.2 has no `filter` argument. Later versions read this attribute instead.
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(node.folder)
     (node.folder / f"node-{node.properties['node.id']}").rename(node.data)
 

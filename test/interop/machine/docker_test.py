@@ -16,7 +16,7 @@ from lib.guest import Guest, need_guest
 from lib.guest_disk import CACHE
 from lib.guide import Guide
 
-TESTCONTAINERS = "testcontainers==4.15.0 packaging"  # It imports the second one without requiring it.
+TESTCONTAINERS = "testcontainers==4.16.0 packaging"  # It imports the second one without requiring it.
 ADDRESS = "192.0.2.1"  # of a bridge without ports, because a Swarm needs an address
 # Ryuk, which removes the containers after a crash, is an image of a registry.
 TESTCONTAINERS_SCRIPT = """

@@ -30,7 +30,8 @@ AS_USER = "setpriv --reuid tester --regid tester --init-groups env -i HOME=/home
 SYSTEM_AUTHORITIES = "NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt"  # npm has its own list
 ADD_USER = """useradd --create-home tester; chown -R tester: .; git config --global safe.directory /castellan
 echo 'tester ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/tester"""
-IMPORT_ALL = """cd test; export CASTELLAN_BIN=/usr/bin/true  # some ask for its path while they are imported
+IMPORT_ALL = """PATH=$PWD/build/toolchain/bin:$PATH
+cd test; export CASTELLAN_BIN=/usr/bin/true  # some ask for its path while they are imported
 for file in {e2e,interop}/*/*_test.py; do name=${file%.py}; python3 -c "import ${name//\\//.}"; done"""
 QUICKSTART = """sudo ip link set lo up; make run > /tmp/run.log 2>&1 &
 until grep -q 'Castellan is running' /tmp/run.log; do kill -0 $! || { cat /tmp/run.log; exit 1; }; sleep 1; done
@@ -38,7 +39,7 @@ kcat -b localhost:9092 -t hello -P <<< "a first record"; kcat -b localhost:9092 
 
 
 class Debian12(unittest.TestCase):
-    suite, python = "bookworm", "Python 3.11."
+    suite = "bookworm"
 
     @classmethod
     def setUpClass(cls):
@@ -75,8 +76,8 @@ class Debian12(unittest.TestCase):
         self.shell("apt-get install -y -qq --no-install-recommends iproute2 kcat", AS_ROOT)
         self.assertIn("a first record\n", self.shell(QUICKSTART, namespaces=["--net"]))
 
-    def test_2_the_tests_load_with_debians_python(self):
-        self.assertIn(self.python, self.shell("scripts/setup build test; python3 --version"))
+    def test_2_the_tests_load(self):
+        self.shell("scripts/setup build test")
         self.shell(IMPORT_ALL)
 
     def test_3_make_test_passes_without_other_toolchains(self):
@@ -90,7 +91,7 @@ class Debian12(unittest.TestCase):
 
 
 class Debian13(Debian12):
-    suite, python = "trixie", "Python 3.13."
+    suite = "trixie"
 
 
 if __name__ == "__main__":

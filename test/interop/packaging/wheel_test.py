@@ -11,24 +11,25 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-from lib import clients, containers, fixture_examples
+from lib import clients, conda, containers, fixture_examples
 from lib.debian import debootstrap
 from lib.licence import assert_licence_in
 from lib.node import wait_until
-from lib.paths import INTEROP, skip
+from lib.paths import INTEROP, ROOT, skip
 
 PACKAGES = [fixture_examples.PYTEST, *(one for one in clients.PYTHON_PACKAGES if re.match("confluent|kafka-py", one))]
 HOME = "/home/my user"
+PYTHON = (ROOT / ".python-version").read_text().strip()
 
 
 def client_wheels():
     """The machine has no network, so they are downloaded here."""
 
     def download(folder):
-        options = ["-q", "--only-binary=:all:", "--python-version=3.11", "--dest", folder / "wheels"]
+        options = ["-q", "--only-binary=:all:", f"--python-version={PYTHON}", "--dest", folder / "wheels"]
         clients._run_or_skip("wheels from PyPI", [sys.executable, "-m", "pip", "download", *options, *PACKAGES])
 
-    return clients._once("client-wheels", " ".join(PACKAGES), download) / "wheels"
+    return clients._once("client-wheels", " ".join([PYTHON, *PACKAGES]), download) / "wheels"
 
 
 class Wheel(unittest.TestCase):
@@ -38,16 +39,17 @@ class Wheel(unittest.TestCase):
             skip("scripts/proof packages runs these")
         containers.need_containers()
         wheel = containers.build("wheel", cls.enterClassContext(tempfile.TemporaryDirectory()))
-        system = containers.System(debootstrap(INTEROP / "debian-12-python", "python3-venv,procps"))
+        system = containers.System(debootstrap(INTEROP / "debian-12-procps", "procps"))
         cls.machine = cls.enterClassContext(containers.Network(system, ["laptop"]))["laptop"]
         cls.home = cls.machine.root / HOME.lstrip("/")
         shutil.copytree(client_wheels(), cls.home / "wheels")
+        shutil.copytree(conda.environment(f"python-{PYTHON}", [f"python={PYTHON}"]), cls.home / "python", symlinks=True)
         shutil.copy(wheel, cls.home)
         shutil.copy(Path(__file__).with_name("wheel_suite.py"), cls.home)
         (cls.home / "manual.py").write_text(fixture_examples.example("python", "castellan_cluster"))
         os.chown(cls.home, 1000, 1000)
         cls.machine.start(user="1000:1000", HOME=HOME).wait_for_log("booted")
-        cls.machine.shell("""cd; python3 -m venv venv
+        cls.machine.shell("""cd; python/bin/python3 -m venv venv
             venv/bin/pip install --no-index --no-compile ./castellan_kafka-*.whl wheels/*.whl""")
 
     def execute(self, command):

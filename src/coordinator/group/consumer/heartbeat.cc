@@ -20,7 +20,7 @@ Result<void> check(const wire::ConsumerGroupHeartbeatRequest& request, const Con
       return fail(ErrorCode::INVALID_REQUEST,
                   "A member that joins has to give SubscribedTopicNames or SubscribedTopicRegex.");
   }
-  if (request.server_assignor && std::ranges::count(configuration.assignors, *request.server_assignor) == 0)
+  if (request.server_assignor && !std::ranges::contains(configuration.assignors, *request.server_assignor))
     return fail(ErrorCode::UNSUPPORTED_ASSIGNOR, "ServerAssignor {} is not supported. Supported assignors: {}.",
                 *request.server_assignor, fmt::join(configuration.assignors, ", "));
   return {};

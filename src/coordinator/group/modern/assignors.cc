@@ -115,7 +115,7 @@ class Leveller {
 
  private:
   bool lacks(size_t member, const Unit& unit) {
-    return pool_.copies == 1 || std::ranges::count(pool_.held[member], unit) == 0;
+    return pool_.copies == 1 || !std::ranges::contains(pool_.held[member], unit);
   }
 
   void give(size_t member, const Unit& unit) {

@@ -61,7 +61,7 @@ class StickyAssignor {
     std::vector<Claim> claims;      // the strongest first
     std::vector<size_t> processes;  // that have got it; the first runs it
 
-    bool is_in(size_t process) const { return std::ranges::count(processes, process) > 0; }
+    bool is_in(size_t process) const { return std::ranges::contains(processes, process); }
   };
   struct Process {
     std::set<std::pair<size_t, size_t>> members;  // load and member

@@ -28,7 +28,7 @@ std::vector<wire::RawTaggedField> Balancer::on_heartbeat(const Image& image, con
                                                          std::span<const wire::RawTaggedField> fields) {
   if (!settings_.is_on()) return {};
   // Only Castellan's brokers send that tag. A malformed report must not cost the broker its session.
-  const bool can_report = std::ranges::count(fields, wire::log_reports_tag, &wire::RawTaggedField::tag) > 0;
+  const bool can_report = std::ranges::contains(fields, wire::log_reports_tag, &wire::RawTaggedField::tag);
   const auto report = wire::decode_load_report(fields);
   if (!can_report || !report) {
     loads_.on_silent_broker(broker);

@@ -64,7 +64,7 @@ bool can_relieve_a_disk(const balance::Model& model, const balance::Settings& ru
   };
   if (std::ranges::none_of(model.brokers, is_too_full)) return false;
   const balance::Plan plan = plan_rebalance(model, rules, balance::Rule::disks);
-  return std::ranges::count(plan.moves, balance::Rule::disks, &balance::Move::rule) > 0;
+  return std::ranges::contains(plan.moves, balance::Rule::disks, &balance::Move::rule);
 }
 
 // Rule 4 must not follow the rise and fall of the active segments. The disks' limits concern the latest sizes, so a

@@ -99,7 +99,7 @@ void Balancer::check_reassignments(const Context& context, const balance::Execut
   for (const auto& [reason, names] : by_reason)
     lines.push_back(fmt::format("{}: {}.", balance::first_names(names), reason));
   for (const std::string& line : lines) {
-    if (std::ranges::count(stuck_lines_, line) == 0) changes.notes.push_back("The balancer is stuck at " + line);
+    if (!std::ranges::contains(stuck_lines_, line)) changes.notes.push_back("The balancer is stuck at " + line);
   }
   stuck_lines_ = std::move(lines);
 }

@@ -22,7 +22,7 @@ constexpr Duration default_call_timeout = 2min;
 constexpr Duration completion_stall_timeout = 5min;
 
 bool is_one_of(std::string_view code, std::initializer_list<std::string_view> codes) {
-  return std::ranges::find(codes, code) != codes.end();
+  return std::ranges::contains(codes, code);
 }
 
 // A status of success alone proves nothing. The body of a GET is an object, which may have any bytes.

@@ -54,7 +54,7 @@ std::set<TopicIdPartition> find_deleted_replicas(io::FileSystem& files, const st
   std::set<TopicIdPartition> overruled;  // by an unclean election, and this replica has not been in sync since
   const auto note_replicas = [&](const TopicIdPartition& id, const std::vector<int32_t>& replicas) {
     if (!candidates.contains(id)) return;
-    if (std::ranges::find(replicas, self.value) != replicas.end()) {
+    if (std::ranges::contains(replicas, self.value)) {
       assigned.insert(id);
       deleted.erase(id);
     } else if (assigned.contains(id) && !overruled.contains(id)) {
@@ -66,12 +66,12 @@ std::set<TopicIdPartition> find_deleted_replicas(io::FileSystem& files, const st
       note_replicas({TopicId{created->topic_id}, created->partition_id}, created->replicas);
     } else if (const auto* change = std::get_if<wire::PartitionChangeRecord>(&record.message)) {
       const TopicIdPartition id{TopicId{change->topic_id}, change->partition_id};
-      if (change->removing_replicas && std::ranges::count(*change->removing_replicas, self.value) > 0)
+      if (change->removing_replicas && std::ranges::contains(*change->removing_replicas, self.value))
         assigned.insert(id);
       const bool is_unclean =
           change->leader_recovery_state == static_cast<int8_t>(image::LeaderRecoveryState::RECOVERING);
       if (is_unclean && candidates.contains(id)) overruled.insert(id);
-      if (change->isr && std::ranges::count(*change->isr, self.value) > 0) overruled.erase(id);
+      if (change->isr && std::ranges::contains(*change->isr, self.value)) overruled.erase(id);
       if (change->replicas) note_replicas(id, *change->replicas);
     } else if (const auto* removal = std::get_if<wire::RemoveTopicRecord>(&record.message)) {
       const TopicId topic{removal->topic_id};

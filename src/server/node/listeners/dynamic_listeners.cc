@@ -19,7 +19,7 @@ Duration listener_retry_backoff(int failures) {
 }
 
 bool has_listener(const std::vector<config::Listener>& listeners, const config::Listener& listener) {
-  return std::ranges::count(listeners, listener) > 0;
+  return std::ranges::contains(listeners, listener);
 }
 
 // The advertised port is not moved along, because it may be that of a proxy or a port mapping.

@@ -20,7 +20,7 @@ void EventLoopMetrics::read(metrics::Readings& to) {
   // Two Prometheus servers may scrape at almost the same time.
   constexpr std::chrono::seconds min_window{1};
   const std::lock_guard lock(mutex_);
-  const Role serving = std::ranges::count(loops_, Role::broker, &Loop::role) > 0 ? Role::broker : Role::quorum;
+  const Role serving = std::ranges::contains(loops_, Role::broker, &Loop::role) ? Role::broker : Role::quorum;
   Seconds busy{}, elapsed{};
   for (Loop& loop : loops_) {
     const Usage now{clock_.monotonic(), loop.turns->busy()};

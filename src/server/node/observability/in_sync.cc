@@ -13,9 +13,7 @@ constexpr std::chrono::seconds max_voter_silence{10};
 
 std::optional<std::string> replicas_outside_isr(NodeId broker, const image::Topics& topics) {
   constexpr size_t named_max = 5;
-  const auto has_broker = [broker](std::span<const NodeId> list) {
-    return std::ranges::find(list, broker) != list.end();
-  };
+  const auto has_broker = [broker](std::span<const NodeId> list) { return std::ranges::contains(list, broker); };
   std::vector<std::string> named;
   size_t count = 0;
   for (const image::PartitionKey& key : topics.of_broker(broker)) {

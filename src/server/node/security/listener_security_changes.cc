@@ -81,7 +81,7 @@ Result<void> ListenerSecurity::check(const config::ConfigMap& before, const conf
   const auto next = config::with_listener_settings(*config_, after);
   const auto is_removed = [&](const SecuredListener& listener) {
     return next && listener.accepts && !listener.is_http() &&
-           std::ranges::count(next->listeners, listener.name, &config::Listener::name) == 0;
+           !std::ranges::contains(next->listeners, listener.name, &config::Listener::name);
   };
   const std::lock_guard lock(following_);
   const Slots current = slots();
@@ -128,9 +128,7 @@ std::map<std::string, Error> ListenerSecurity::reconfigure(const std::vector<con
   start_keeper_if_needed();
   const std::lock_guard lock(slots_mutex_);
   std::erase_if(slots_, [&](const auto& slot) {
-    const auto is_in = [&](const auto& all) {
-      return std::ranges::count(all, slot.first, &config::Listener::name) > 0;
-    };
+    const auto is_in = [&](const auto& all) { return std::ranges::contains(all, slot.first, &config::Listener::name); };
     return slot.first != of_controllers_ && slot.first != http_listener_name && !is_in(config_->controller_listeners) &&
            !is_in(listeners);
   });

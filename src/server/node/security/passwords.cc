@@ -17,7 +17,7 @@ constexpr std::array<std::pair<std::string_view, security::ScramMechanism>, 2> s
 std::optional<sasl::ScramUser> scram_user(const Passwords& passwords, std::string_view name,
                                           security::ScramMechanism mechanism, const std::string& user) {
   const auto has_mechanism = [&](const auto& offer) {
-    return std::ranges::count(offer->mechanisms, name, &sasl::Offer::Mechanism::name) > 0;
+    return std::ranges::contains(offer->mechanisms, name, &sasl::Offer::Mechanism::name);
   };
   if (!passwords.accepts_all_scram && std::ranges::none_of(passwords.offers, has_mechanism)) return std::nullopt;
   auto found = passwords.users.scram(mechanism, user);

@@ -37,7 +37,7 @@ bool starts_as_json(std::string_view text) {
 std::string without_layout(std::string_view text) {
   std::string result;
   result.reserve(text.size());
-  const auto is_punctuation = [](char letter) { return std::ranges::count(json_punctuation, letter) > 0; };
+  const auto is_punctuation = [](char letter) { return std::ranges::contains(json_punctuation, letter); };
   size_t spaces = 0;  // directly before `at`
   for (size_t at = 0; at < text.size(); ++at) {
     const char letter = text[at];

@@ -40,7 +40,7 @@ Result<std::vector<std::string>> resolve_host(const std::string& host) {
     std::array<char, NI_MAXHOST> text{};
     if (::getnameinfo(entry->ai_addr, entry->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0)
       continue;
-    if (std::string address(text.data()); std::ranges::count(addresses, address) == 0)
+    if (std::string address(text.data()); !std::ranges::contains(addresses, address))
       addresses.push_back(std::move(address));
   }
   if (addresses.empty()) return fail(ErrorCode::NETWORK_EXCEPTION, "the name has no address");
