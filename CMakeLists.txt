@@ -23,6 +23,11 @@ if(CONDA_PREFIX AND COMPILER_IS_CONDAS)
   list(APPEND CMAKE_PREFIX_PATH ${CONDA_PREFIX})
 else()
   set(COMPILER_IS_CONDAS OFF)  # An empty path is a prefix of every path.
+  # CMake searches the folder of its own installation, where conda has libraries for another compiler.
+  file(REAL_PATH ${CMAKE_ROOT}/../.. INSTALLATION)
+  if(EXISTS ${INSTALLATION}/conda-meta)
+    list(APPEND CMAKE_IGNORE_PREFIX_PATH ${INSTALLATION})
+  endif()
 endif()
 include(compiler)
 

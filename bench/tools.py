@@ -32,7 +32,8 @@ def measure(kind: str, line: str, node: Node, source: Path) -> str:
     """Adds the tool's figure; what it has said on standard error."""
     tool, *words = [*line.split(), "--bootstrap-server", node.bootstrap]
     main = kafka_tools.MAIN_CLASSES[f"kafka-{tool}"]
-    command = [PROGRAM, tool, *words] if kind == "castellan" else maven.java(main, *words, heap="512m", quick=False)
+    ours = [str(word) for word in (PROGRAM, tool, *words)]
+    command = ours if kind == "castellan" else maven.java(main, *words, heap="512m", quick=False)
     before = children_cpu()
     with source.open() as lines:
         done = subprocess.run(

@@ -11,6 +11,11 @@ set(CMAKE_SYSROOT ${CASTELLAN_TOP}/build/sysroot/arm64)
 if(NOT EXISTS ${CMAKE_SYSROOT})
   message(FATAL_ERROR "The sysroot ${CMAKE_SYSROOT} is missing. Run scripts/setup arm64.")
 endif()
+# conda-forge's cross compiler does not know Debian's folders for each architecture.
+set(LIBRARIES ${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu)
+set(CMAKE_CXX_FLAGS_INIT "-B${LIBRARIES} -idirafter ${CMAKE_SYSROOT}/usr/include/aarch64-linux-gnu")
+set(CMAKE_EXE_LINKER_FLAGS_INIT "-Wl,-rpath-link,${LIBRARIES}")
+set(CMAKE_LIBRARY_ARCHITECTURE aarch64-linux-gnu)
 set(CMAKE_CROSSCOMPILING_EMULATOR ${CASTELLAN_TOP}/scripts/qemu-arm64)   # runs schemac during the build
 
 # Programs come from this machine, and everything else from the sysroot.

@@ -14,6 +14,9 @@ if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${OLDEST_${CMAKE_CXX_COMPILER_ID}}")
                       "clang ${OLDEST_Clang}. Unset CXX, and run `make clean build`, which installs GCC.")
 endif()
 
+# These are Debian's defaults, but not conda-forge's. The older kind of run path would override the tarball's libraries.
+add_link_options(LINKER:--enable-new-dtags,--as-needed)
+
 # Sets OUTPUT to the real path of one of the compiler's libraries.
 function(castellan_compiler_library OUTPUT NAME)
   separate_arguments(FLAGS UNIX_COMMAND "${CMAKE_CXX_COMPILER_ARG1} ${CMAKE_CXX_FLAGS}")

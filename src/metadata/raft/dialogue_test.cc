@@ -104,7 +104,7 @@ class Dialogue {
     config.default_listener = "CONTROLLER";
     config.listeners = {{"CONTROLLER", {fmt::format("host{}", id), static_cast<uint16_t>(command.number("port", 9093))}}};
     config.can_become_voter = !command.says("broker");
-    config.bootstrap_servers = command.has("bootstrap") ? std::vector<Endpoint>{{command.text("bootstrap"), 9093}} : std::vector<Endpoint>{};
+    if (command.has("bootstrap")) config.bootstrap_servers = {{command.text("bootstrap"), 9093}};
     config.auto_join = command.says("auto-join");
     config.write_patience = std::chrono::milliseconds(command.number("patience", 0));
     config.gather_patience = std::chrono::milliseconds(command.number("gather-patience", 0));

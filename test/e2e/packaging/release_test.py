@@ -65,6 +65,7 @@ class Program(InAFolder):
 
     def test_it_is_hardened(self) -> None:
         elf = output_of("readelf", "--wide", "--segments", "--dynamic", "--dyn-syms", castellan_binary())
+        self.assertNotIn("(RPATH)", elf)
         for sign in (r"Flags: NOW PIE", r"GNU_RELRO", r"GNU_STACK .* RW ", r"__stack_chk_fail", r"__\w+_chk@"):
             self.assertTrue(re.search(sign, elf), f"readelf does not show {sign}")
 
