@@ -12,6 +12,7 @@
 #include "protocol/wire/messages/assign_replicas_to_dirs_response.h"
 #include "protocol/wire/messages/feature_level_record.h"
 #include "protocol/wire/messages/list_offsets_response.h"
+#include "protocol/wire/messages/offset_for_leader_epoch_response.h"
 #include "protocol/wire/messages/partition_change_record.h"
 #include "protocol/wire/messages/partition_record.h"
 #include "protocol/wire/messages/register_broker_record.h"
@@ -75,14 +76,23 @@ class ScriptedLeader : public testing::Test {
   void respond_out_of_range() {
     respond(take_request(), Data{.error_code = std::to_underlying(ErrorCode::OFFSET_OUT_OF_RANGE)});
   }
-  void respond_to_list_offsets(int64_t offset) {
+  template <class Response>
+  void respond_to_query(const Response& response) {
     auto sent = take_request();
-    while (sent.api_key != wire::ListOffsetsResponse::info().key) sent = take_request();
-    wire::ListOffsetsResponse response;
-    response.topics.emplace_back().partitions.emplace_back().offset = offset;
+    while (sent.api_key != Response::info().key) sent = take_request();
     sent.done(wire::encode_to_bytes(response, sent.version));
     test_.loop.run();
     test_.pass(milliseconds(30));
+  }
+  void respond_to_list_offsets(int64_t offset) {
+    wire::ListOffsetsResponse response;
+    response.topics.emplace_back().partitions.emplace_back().offset = offset;
+    respond_to_query(response);
+  }
+  void respond_with_epoch_end(int32_t epoch, int64_t offset) {
+    wire::OffsetForLeaderEpochResponse response;
+    response.topics.emplace_back().partitions.push_back({.leader_epoch = epoch, .end_offset = offset});
+    respond_to_query(response);
   }
   // Plays for 100 steps of 30 ms a leader that disowns each record that it has sent. Returns how often it did.
   int count_divergences(int64_t high_watermark) {
@@ -226,11 +236,14 @@ TEST_F(ScriptedLeader, a_follower_that_has_lost_records_does_not_trust_the_high_
   const auto next = take_request();
   EXPECT_EQ(decoded(next).session_epoch, 0);
   respond(next, Data{.records = wire::Records::empty()});
-  respond_to_list_offsets(3);
+  respond_with_epoch_end(1, 3);
   EXPECT_TRUE(replica().replica().is_incomplete()) << "other partitions may have filled that response";
+  respond(take_request(), Data{.records = wire::Records::empty()});
+  respond_with_epoch_end(-1, -1);
+  EXPECT_TRUE(replica().replica().is_incomplete()) << "the leader does not know its epoch yet";
   respond(take_request(), records("c", 2, 0));
   respond(take_request(), Data{.records = wire::Records::empty()});
-  respond_to_list_offsets(3);
+  respond_with_epoch_end(1, 3);
   EXPECT_FALSE(replica().replica().is_incomplete());
 }
 

@@ -36,12 +36,18 @@ bool Fetcher::may_lack_committed(const Partition& partition) {
 }
 
 // A response without records proves nothing, because it may have been full, or the leader may throttle.
+// ListOffsets would need the right to describe the topic, which a broker can lack.
 void Fetcher::compare_with_leaders_end(Partition& partition) {
   stop_asking(partition.id());
-  ask_offset(partition, LeaderClient::Position::latest, [this](Partition& follower, int64_t leader_end) {
-    if (follower.log()->log_end_offset() >= leader_end) partitions_.resignations().on_caught_up(follower, false);
-    fetch_again(follower);
-  });
+  const auto on_end = [this, same = while_unchanged(partition)](const Result<log::EpochEndOffset>& end) {
+    Partition* follower = same();
+    if (!follower) return;
+    if (!end) return pause(follower->id(), *followed(follower->id()), end.error());
+    if (end->epoch == follower->leader_epoch() && follower->log()->log_end_offset() >= end->end_offset)
+      partitions_.resignations().on_caught_up(*follower, false);
+    fetch_again(*follower);
+  };
+  leaders_.end_of_epoch(partition, partition.leader_epoch(), completions_.bind(on_end));
 }
 
 void Fetcher::ask_offset(Partition& partition, LeaderClient::Position position,
