@@ -63,8 +63,7 @@ class LogManager {
   // records, and a stray has the partition's topic id. That stray then becomes the folder, or the refusal names it.
   // Only at the start, or if may_stray_return (log_manager_strays.cc).
   Placement take_back_stray(const Partition& partition, const image::Partition& metadata, Placement found);
-  // Returns whether the partition has no leader, and a stray has records and is not superseded. The leader whose log
-  // was to replace it may never have run: a new controller elects brokers until their sessions end.
+  // Returns whether a stray may replace an empty replica of a running broker.
   bool may_stray_return(const Partition& partition, const image::Partition& metadata) const;
   // Returns whether a stray may have records that the replica lacks, because no later log has been in the ISR.
   bool has_unreplaced_stray(const Partition& partition) const;
@@ -110,8 +109,11 @@ class LogManager {
   void sync_renamed();
 
  private:
-  // Ignores the strays that are superseded.
-  bool has_stray_with_records(const Partition& partition) const;
+  // Returns whether the partition has no leader, and a stray should take part in the election. The leader whose log
+  // was to replace it may never have run: a new controller elects brokers until their sessions end.
+  bool has_stray_to_compare(const Partition& partition, const image::Partition& metadata) const;
+  // Leaves out the strays that are superseded.
+  std::vector<Strays::Found> strays_with_records(const Partition& partition) const;
   // An operator may have moved the folder to `directory`. Its checkpoint entries then follow it.
   void carry_entries_over(const Partition& partition, Directory& directory);
   void set_aside(Directory& directory, const log::TopicPartition& name, const std::string& why);

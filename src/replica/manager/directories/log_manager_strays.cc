@@ -49,6 +49,17 @@ std::vector<std::string> latest_strays(io::FileSystem& files, const std::vector<
   return paths;
 }
 
+// Returns whether the replica is in the ISR, or was among its last members.
+bool was_in_sync_last(NodeId self, const image::Partition& metadata) {
+  return image::contains(metadata.isr(), self) || image::contains(metadata.last_known_elr(), self);
+}
+
+// Returns whether a reassignment adds the replica, and no election relies on it yet.
+bool is_new_replica(NodeId self, const image::Partition& metadata) {
+  return image::contains(metadata.adding(), self) && !was_in_sync_last(self, metadata) &&
+         !image::contains(metadata.elr(), self);
+}
+
 }  // namespace
 
 void LogManager::set_folder_aside(const Partition& partition) {
@@ -66,21 +77,30 @@ void LogManager::set_folder_aside(const Partition& partition) {
   }
 }
 
+// A running broker does not register again, so the controller would elect a member of the ELR with any stray.
 bool LogManager::may_stray_return(const Partition& partition, const image::Partition& metadata) const {
-  return metadata.leader() == no_node && has_stray_with_records(partition);
+  return !eligibility_of(context_.node_id, metadata).counts_as_complete() && has_stray_to_compare(partition, metadata);
+}
+
+bool LogManager::has_stray_to_compare(const Partition& partition, const image::Partition& metadata) const {
+  if (metadata.leader() != no_node) return false;
+  const auto strays = strays_with_records(partition);
+  // A lost history becomes a stray again if another replica is elected.
+  if (std::ranges::any_of(strays, &Strays::Found::has_lost_history)) return true;
+  // Any other folder is then truncated, and deleted if the reassignment is cancelled.
+  return strays.size() == 1 && !is_new_replica(context_.node_id, metadata);
 }
 
 bool LogManager::has_unreplaced_stray(const Partition& partition) const {
   // The log of the last leader has been in the ISR, although an earlier release has not recorded that in the strays.
-  const image::Partition& metadata = partition.metadata();
-  const bool has_led_last =
-      image::contains(metadata.isr(), context_.node_id) || image::contains(metadata.last_known_elr(), context_.node_id);
-  return (!has_led_last || partition.offline()) && has_stray_with_records(partition);
+  if (was_in_sync_last(context_.node_id, partition.metadata()) && !partition.offline()) return false;
+  return !strays_with_records(partition).empty();
 }
 
-bool LogManager::has_stray_with_records(const Partition& partition) const {
-  return std::ranges::any_of(strays_.find(partition.topic_partition(), partition.id().topic),
-                             [this](const auto& stray) { return may_have_only_copy(context_.files, stray); });
+std::vector<Strays::Found> LogManager::strays_with_records(const Partition& partition) const {
+  auto strays = strays_.find(partition.topic_partition(), partition.id().topic);
+  std::erase_if(strays, [this](const auto& stray) { return !may_have_only_copy(context_.files, stray); });
+  return strays;
 }
 
 LogManager::Placement LogManager::take_back_stray(const Partition& partition, const image::Partition& metadata,
@@ -89,9 +109,11 @@ LogManager::Placement LogManager::take_back_stray(const Partition& partition, co
   std::vector<std::string> strays = latest_strays(context_.files, strays_.find(name, partition.id().topic));
   if (strays.empty() || !found.refusal.empty()) return found;
   auto& files = context_.files;
-  const bool may_return = may_stray_return(partition, metadata);
+  const bool may_return = has_stray_to_compare(partition, metadata);
   // A follower would truncate what an unclean election has lost, and that is why such a stray is kept.
-  if (eligibility_of(context_.node_id, metadata).others_have_records() && !may_return) return found;
+  const bool will_follow =
+      eligibility_of(context_.node_id, metadata).others_have_records() || is_new_replica(context_.node_id, metadata);
+  if (will_follow && !may_return) return found;
   if (found.directory && may_have_had_records(files, found.directory->state->folder_path(name))) return found;
   // The folder may be in a directory that is offline.
   if (!found.directory && !choose_directory(partition, metadata.directory_of(context_.node_id), true).directory)

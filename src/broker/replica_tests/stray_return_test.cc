@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Whether a stray without a lost history replaces an empty copy when the partition has no leader.
+
+#include "broker/testing/test_strays.h"
+
+namespace castellan::broker {
+namespace stray_return_test {
+
+using stray_tests::no_leader;
+
+class StrayReturn : public stray_tests::StrayFixture {
+ protected:
+  void make_stray() { TestBroker::must(disk_->rename("/data/t-0", older_stray_)); }
+  void expect_kept() {
+    EXPECT_LE(log_end(), 0);
+    EXPECT_TRUE(disk_->exists(older_stray_));
+    EXPECT_TRUE(reports_stray());
+  }
+};
+
+TEST_F(StrayReturn, the_stray_returns_if_the_leader_ends_before_it_has_sent_records) {
+  make_stray();
+  start_with_leader(2, {2});
+  EXPECT_EQ(log_end(), 0);
+  lose_leader();
+  EXPECT_EQ(log_end(), 1);
+}
+
+TEST_F(StrayReturn, it_does_not_return_to_a_running_replica_that_could_lead_without_a_comparison) {
+  make_stray();
+  start_with_leader(2, {2});
+  test_->apply(
+      wire::PartitionChangeRecord{
+          .partition_id = 0, .topic_id = topic_, .leader = no_leader, .eligible_leader_replicas = {{1}}},
+      2);
+  test_->publish();
+  expect_kept();
+}
+
+TEST_F(StrayReturn, it_does_not_return_to_a_replica_that_a_reassignment_adds) {
+  make_stray();
+  start_with_leader(2, {2}, {1});
+  lose_leader();
+  expect_kept();
+}
+
+TEST_F(StrayReturn, it_does_not_return_at_the_start_of_such_a_replica) {
+  make_stray();
+  start_with_leader(no_leader, {}, {1});
+  expect_kept();
+}
+
+TEST_F(StrayReturn, it_returns_to_an_added_replica_that_has_reached_the_isr) {
+  make_stray();
+  TestBroker::must(disk_->remove("/data/.castellan_partitions"));
+  start_with_leader(no_leader, {1}, {1});
+  EXPECT_EQ(log_end(), 1);
+}
+
+TEST_F(StrayReturn, the_empty_copy_stays_online_beside_two_strays) {
+  add_older_stray();
+  TestBroker::must(disk_->rename("/data/t-0", "/data/t-0.fedcba9876543210fedcba9876543210-stray"));
+  start_with_leader(2, {2});
+  lose_leader();
+  EXPECT_EQ(log_end(), 0) << "an offline replica would make the election of an intact last leader wait";
+  expect_kept();
+}
+
+}  // namespace stray_return_test
+}  // namespace castellan::broker
