@@ -108,7 +108,7 @@ site:
 	@packaging/site/build
 
 check:
-	@scripts/toolchain python
+	@scripts/setup build test
 	@scripts/layers
 
 asan tsan:

@@ -40,6 +40,7 @@ foreach(NAME libstdc++.so.6 libgcc_s.so.1)
   castellan_compiler_library(LIBRARY ${NAME})
   # The rename protects a running program.
   execute_process(COMMAND ${CMAKE_STRIP} --strip-unneeded -o ${RUNTIME}/new ${LIBRARY} COMMAND_ERROR_IS_FATAL ANY)
+  file(RPATH_REMOVE FILE ${RUNTIME}/new)   # It is relative, and would lead out of the installed tree.
   file(RENAME ${RUNTIME}/new ${RUNTIME}/${NAME})
 endforeach()
 file(WRITE ${RUNTIME}/COMPILER "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}\n")   # for packaging/bundle.sh

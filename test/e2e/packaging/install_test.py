@@ -38,6 +38,7 @@ class Install(unittest.TestCase):
         libraries = output("ldd", prefix / "bin/castellan")
         for name in "libstdc++.so.6", "libgcc_s.so.1":
             self.assertIn(f"{name} => {prefix}/bin/../lib/castellan/{name} ", libraries)
+            self.assertNotRegex(output("readelf", "-d", prefix / "lib/castellan" / name), "RPATH|RUNPATH")
 
 
 if __name__ == "__main__":

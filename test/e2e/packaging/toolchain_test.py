@@ -63,6 +63,10 @@ class Toolchain(unittest.TestCase):
         self.assertEqual(subprocess.check_output([self.bin / "c++", "a.cc"]), b"tool 16.1.0 --sysroot=/ a.cc\n")
         self.assertEqual((self.bin / "../gcc/lib/gcc/target/16/specs").read_text(), "-lc \n")
 
+    def test_clang_does_not_count_as_gcc(self):
+        self.add_script("path/c++", "echo 'Debian clang version 19.1.7'")
+        self.assertIn("installing gxx_impl", self.provide("gcc"))
+
     def test_a_compiler_that_the_user_has_chosen_is_kept(self):
         self.assertEqual(self.provide("gcc", CXX="clang++"), "")
 
