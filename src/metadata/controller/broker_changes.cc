@@ -7,6 +7,7 @@
 
 #include "metadata/controller/partition_sweep.h"
 #include "metadata/controller/replicas.h"
+#include "metadata/controller/unclean_recovery.h"
 
 namespace castellan::controller {
 
@@ -143,6 +144,7 @@ ControllerResult begin_elections(const Context& context, const std::vector<Parti
 }
 
 ControllerResult begin_restart(const Context& context, NodeId broker, bool is_clean, bool can_report, Finish finish) {
+  context.unclean_recovery->on_restart(broker);
   SlicedChange change{.kind = ChangeKind::departure, .broker = broker};
   if (!is_clean && (context.elr_enabled() || can_report)) {
     return begin_sweep(context, std::move(change), {}, sweep_of_broker(broker, has_in_isr_or_elr(broker)),

@@ -78,11 +78,7 @@ std::vector<wire::LogReport> UncleanRecovery::on_heartbeat(const Image& image, c
       continue;
     current.push_back(report);
     if (has_lost_epoch(report)) continue;
-    Leaderless& known = partitions_[key];
-    // An operator has restarted the broker. The same verdict is logged again, because its reason may be another one.
-    const auto before = known.reports.find(broker.id);
-    if (before != known.reports.end() && before->second.broker_epoch != broker.epoch) known.verdict = {};
-    known.reports.insert_or_assign(broker.id, Report{broker.epoch, report});
+    partitions_[key].reports.insert_or_assign(broker.id, Report{broker.epoch, report});
   }
   return current;
 }
@@ -90,6 +86,13 @@ std::vector<wire::LogReport> UncleanRecovery::on_heartbeat(const Image& image, c
 bool UncleanRecovery::can_report(NodeId broker) const {
   const auto found = can_report_.find(broker);
   return found != can_report_.end() && found->second;
+}
+
+void UncleanRecovery::on_restart(NodeId broker) {
+  for (auto& [key, known] : partitions_) {
+    // The same verdict is logged again, because its reason may be another one.
+    if (known.reports.erase(broker) > 0) known.verdict = {};
+  }
 }
 
 void UncleanRecovery::on_assignment(const PartitionKey& key, NodeId broker, bool is_replaced) {

@@ -34,6 +34,8 @@ class UncleanRecovery {
   std::vector<wire::LogReport> on_heartbeat(const Image& image, const image::BrokerRegistration& broker,
                                             const std::optional<std::vector<wire::LogReport>>& reports);
   bool can_report(NodeId broker) const;
+  // Forgets the broker's reports. Its registration can start an election while the image still has its old epoch.
+  void on_restart(NodeId broker);
   // A broker has assigned its replica of a leaderless partition to a directory. If `is_replaced`, it no longer has the
   // previous one. That is all that the controller learns of the disk of a broker that cannot report.
   void on_assignment(const PartitionKey& key, NodeId broker, bool is_replaced);
