@@ -46,6 +46,16 @@ TEST_F(StrayReturn, it_does_not_return_to_a_replica_that_a_reassignment_adds) {
   expect_kept();
 }
 
+TEST_F(StrayReturn, it_does_not_return_if_a_second_reassignment_removes_that_replica) {
+  make_stray();
+  start_with_leader(2, {2}, {1});
+  wire::PartitionChangeRecord removal{.partition_id = 0, .topic_id = topic_, .removing_replicas = {{1}}};
+  removal.adding_replicas.emplace();
+  test_->apply(removal, 0);
+  lose_leader();
+  expect_kept();
+}
+
 TEST_F(StrayReturn, it_does_not_return_at_the_start_of_such_a_replica) {
   make_stray();
   start_with_leader(no_leader, {}, {1});
@@ -59,12 +69,13 @@ TEST_F(StrayReturn, it_returns_to_an_added_replica_that_has_reached_the_isr) {
   EXPECT_EQ(log_end(), 1);
 }
 
-TEST_F(StrayReturn, the_empty_copy_stays_online_beside_two_strays) {
+TEST_F(StrayReturn, two_strays_take_the_empty_copy_offline) {
   add_older_stray();
   TestBroker::must(disk_->rename("/data/t-0", "/data/t-0.fedcba9876543210fedcba9876543210-stray"));
   start_with_leader(2, {2});
   lose_leader();
-  EXPECT_EQ(log_end(), 0) << "an offline replica would make the election of an intact last leader wait";
+  EXPECT_EQ(log_end(), -1)
+      << "the election must wait, because a power failure may have shortened the last leader's log";
   expect_kept();
 }
 

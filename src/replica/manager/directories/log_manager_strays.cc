@@ -54,10 +54,11 @@ bool was_in_sync_last(NodeId self, const image::Partition& metadata) {
   return image::contains(metadata.isr(), self) || image::contains(metadata.last_known_elr(), self);
 }
 
-// Returns whether a reassignment adds the replica, and no election relies on it yet.
-bool is_new_replica(NodeId self, const image::Partition& metadata) {
-  return image::contains(metadata.adding(), self) && !was_in_sync_last(self, metadata) &&
-         !image::contains(metadata.elr(), self);
+// Returns whether a reassignment may have added the replica, and no election relies on it yet. A reassignment that
+// replaces another one does not list the replicas that the first one has added.
+bool may_be_new_replica(NodeId self, const image::Partition& metadata) {
+  const bool is_reassigned = !metadata.adding().empty() || !metadata.removing().empty();
+  return is_reassigned && !was_in_sync_last(self, metadata) && !image::contains(metadata.elr(), self);
 }
 
 }  // namespace
@@ -88,7 +89,7 @@ bool LogManager::has_stray_to_compare(const Partition& partition, const image::P
   // A lost history becomes a stray again if another replica is elected.
   if (std::ranges::any_of(strays, &Strays::Found::has_lost_history)) return true;
   // Any other folder is then truncated, and deleted if the reassignment is cancelled.
-  return strays.size() == 1 && !is_new_replica(context_.node_id, metadata);
+  return !strays.empty() && !may_be_new_replica(context_.node_id, metadata);
 }
 
 bool LogManager::has_unreplaced_stray(const Partition& partition) const {
@@ -111,8 +112,8 @@ LogManager::Placement LogManager::take_back_stray(const Partition& partition, co
   auto& files = context_.files;
   const bool may_return = has_stray_to_compare(partition, metadata);
   // A follower would truncate what an unclean election has lost, and that is why such a stray is kept.
-  const bool will_follow =
-      eligibility_of(context_.node_id, metadata).others_have_records() || is_new_replica(context_.node_id, metadata);
+  const bool will_follow = eligibility_of(context_.node_id, metadata).others_have_records() ||
+                           may_be_new_replica(context_.node_id, metadata);
   if (will_follow && !may_return) return found;
   if (found.directory && may_have_had_records(files, found.directory->state->folder_path(name))) return found;
   // The folder may be in a directory that is offline.
