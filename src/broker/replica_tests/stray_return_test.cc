@@ -12,7 +12,10 @@ using stray_tests::no_leader;
 
 class StrayReturn : public stray_tests::StrayFixture {
  protected:
-  void make_stray() { TestBroker::must(disk_->rename("/data/t-0", older_stray_)); }
+  void make_stray() {
+    TestBroker::must(disk_->rename("/data/t-0", older_stray_));
+    TestBroker::must(disk_->remove("/data/.castellan_partitions"));
+  }
   void expect_kept() {
     EXPECT_LE(log_end(), 0);
     EXPECT_TRUE(disk_->exists(older_stray_));
@@ -64,7 +67,6 @@ TEST_F(StrayReturn, it_does_not_return_at_the_start_of_such_a_replica) {
 
 TEST_F(StrayReturn, it_returns_to_an_added_replica_that_has_reached_the_isr) {
   make_stray();
-  TestBroker::must(disk_->remove("/data/.castellan_partitions"));
   start_with_leader(no_leader, {1}, {1});
   EXPECT_EQ(log_end(), 1);
 }
