@@ -111,8 +111,6 @@ if(CASTELLAN_SANITIZE)
   if(CASTELLAN_SANITIZE MATCHES "address.*undefined" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # As shared libraries they are two runtimes, and what the second one says does not go where log_path says (scripts/test).
     target_link_options(castellan_flags INTERFACE -static-libasan -static-libubsan)
-  elseif(CASTELLAN_SANITIZE STREQUAL "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    target_link_options(castellan_flags INTERFACE -static-libtsan)   # The system's can be missing, or older than the compiler.
   endif()
 endif()
 if(NOT CASTELLAN_PLANTED_FAULTS)

@@ -35,8 +35,12 @@ if(COMPILER_IS_CONDAS OR LIBRARY MATCHES "^(/usr)?/lib(64)?/")
   return()
 endif()
 
+set(NAMES libstdc++.so.6 libgcc_s.so.1)
+if(CASTELLAN_SANITIZE STREQUAL "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  list(APPEND NAMES libtsan.so.2)   # The static library's operator new would conflict with ours.
+endif()
 file(MAKE_DIRECTORY ${RUNTIME})
-foreach(NAME libstdc++.so.6 libgcc_s.so.1)
+foreach(NAME ${NAMES})
   castellan_compiler_library(LIBRARY ${NAME})
   # The rename protects a running program.
   execute_process(COMMAND ${CMAKE_STRIP} --strip-unneeded -o ${RUNTIME}/new ${LIBRARY} COMMAND_ERROR_IS_FATAL ANY)
