@@ -4,6 +4,7 @@
 #include "metadata/quorum/voter_audit.h"
 
 #include "common/logging/audit.h"
+#include "protocol/wire/api.h"
 #include "protocol/wire/codec.h"
 #include "protocol/wire/messages/add_raft_voter_request.h"
 #include "protocol/wire/messages/add_raft_voter_response.h"
