@@ -80,6 +80,7 @@ class ThreeMachines(Machines):
 
     def wait_for_more_acknowledgements(self) -> None:
         """Of the producer that writes to load.json."""
-        count = "grep -c producer_send_success load.json || true"
+        # A shell creates the file of a background command after it has returned to the prompt.
+        count = "touch load.json; grep -c producer_send_success load.json || true"
         before = int(self.admin.run(count))
         self.admin.repeat(count, lambda printed: int(printed) >= before + 20)
