@@ -120,6 +120,9 @@ class Fetcher {
   // Returns a function that returns the partition while it has this leader and this log end. After a change, that
   // function fetches again and returns null. Call it only from a callback that is bound to completions_.
   std::function<Partition*()> while_unchanged(Partition& partition);
+  // Returns a callback that passes a query's value to `done`, unless the partition has changed. An error pauses it.
+  template <class Done>
+  auto query_callback(Partition& partition, Done done);
   // Returns whether the replica has lost records, and reaching the high watermark does not prove that it has them
   // again.
   static bool may_lack_committed(const Partition& partition);

@@ -18,6 +18,16 @@ std::function<Partition*()> Fetcher::while_unchanged(Partition& partition) {
   };
 }
 
+template <class Done>
+auto Fetcher::query_callback(Partition& partition, Done done) {
+  return completions_.bind([this, same = while_unchanged(partition), done = std::move(done)](const auto& result) {
+    Partition* follower = same();
+    if (!follower) return;
+    if (result) done(*follower, *result);
+    else pause(follower->id(), *followed(follower->id()), result.error());
+  });
+}
+
 void Fetcher::learn_epoch_starts(Partition& partition, EpochGap gap) {
   stop_asking(partition.id());
   const auto on_starts = [this, gap](Partition& follower, Result<std::vector<log::EpochEntry>> starts) {
@@ -39,27 +49,17 @@ bool Fetcher::may_lack_committed(const Partition& partition) {
 // ListOffsets would need the right to describe the topic, which a broker can lack.
 void Fetcher::compare_with_leaders_end(Partition& partition) {
   stop_asking(partition.id());
-  const auto on_end = [this, same = while_unchanged(partition)](const Result<log::EpochEndOffset>& end) {
-    Partition* follower = same();
-    if (!follower) return;
-    if (!end) return pause(follower->id(), *followed(follower->id()), end.error());
-    if (end->epoch == follower->leader_epoch() && follower->log()->log_end_offset() >= end->end_offset)
-      partitions_.resignations().on_caught_up(*follower, false);
-    fetch_again(*follower);
+  const auto on_end = [this](Partition& follower, const log::EpochEndOffset& end) {
+    if (end.epoch == follower.leader_epoch() && follower.log()->log_end_offset() >= end.end_offset)
+      partitions_.resignations().on_caught_up(follower, false);
+    fetch_again(follower);
   };
-  leaders_.end_of_epoch(partition, partition.leader_epoch(), completions_.bind(on_end));
+  leaders_.end_of_epoch(partition, partition.leader_epoch(), query_callback(partition, on_end));
 }
 
 void Fetcher::ask_offset(Partition& partition, LeaderClient::Position position,
                          std::function<void(Partition&, int64_t)> done) {
-  const auto on_offset = [this, same = while_unchanged(partition),
-                          done = std::move(done)](const Result<int64_t>& offset) {
-    Partition* follower = same();
-    if (!follower) return;
-    if (offset) done(*follower, *offset);
-    else pause(follower->id(), *followed(follower->id()), offset.error());
-  };
-  leaders_.list_offset(partition, position, completions_.bind(on_offset));
+  leaders_.list_offset(partition, position, query_callback(partition, std::move(done)));
 }
 
 }  // namespace castellan::fetcher
