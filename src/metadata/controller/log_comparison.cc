@@ -179,8 +179,9 @@ class LogComparison {
   }
 
   const Candidate* first_that_may_return() const {
-    const auto found = std::ranges::find_if(
-        input_.candidates, [](const Candidate& each) { return each.state == absent && !each.is_unregistered; });
+    const auto found = std::ranges::find_if(input_.candidates, [](const Candidate& each) {
+      return (each.state == absent && !each.is_unregistered) || each.is_restarting;
+    });
     return found == input_.candidates.end() ? nullptr : &*found;
   }
 

@@ -36,6 +36,7 @@ struct Candidate {
   bool is_electable = false;     // its broker is unfenced, and can serve the replica
   bool is_unregistered = false;  // an operator has taken its broker out of the cluster
   bool has_stray = false;        // its broker has an earlier folder, whose records no report shows
+  bool is_restarting = false;    // another process of its broker has tried to register, so the report may be outdated
 };
 
 enum class RecoveryMode : uint8_t {

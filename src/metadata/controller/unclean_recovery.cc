@@ -138,6 +138,8 @@ NodeId UncleanRecovery::choose_leader(const Context& context, const image::Topic
   for (const NodeId id : partition.replicas) {
     Candidate& added = comparison.candidates.emplace_back(candidate(context, known, partition, id));
     added.is_electable = can_be_elected(added, partition, rules, mode);
+    const image::BrokerRegistration* broker = context.image.cluster.broker(id);
+    added.is_restarting = broker && context.heartbeats->presence(*broker) == Heartbeats::Presence::restarted;
   }
   const Verdict verdict = compare_logs(comparison);
   if (std::exchange(known.verdict, verdict) != verdict) note(topic.name, key.partition, comparison, verdict);

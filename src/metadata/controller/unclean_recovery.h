@@ -9,7 +9,7 @@
 //   for (const PartitionKey& key : recovery.tick(image)) ...choose again...    // every check_interval
 //
 // Nothing of this is in the metadata log. A new controller starts empty, and the brokers report again. A report counts
-// for one broker epoch and one leader epoch.
+// for one leader epoch, and until a new registration of its broker is accepted.
 //
 // Owner: Controller. Pure; one thread.
 
