@@ -16,6 +16,10 @@ class StrayReturn : public stray_tests::StrayFixture {
     TestBroker::must(disk_->rename("/data/t-0", older_stray_));
     TestBroker::must(disk_->remove("/data/.castellan_partitions"));
   }
+  void make_reassigned_stray() {
+    make_stray();
+    TestBroker::must(disk_->replace_file(io::join(older_stray_, "castellan.kept"), as_bytes("reassigned\n")));
+  }
   void expect_kept() {
     EXPECT_LE(log_end(), 0);
     EXPECT_TRUE(disk_->exists(older_stray_));
@@ -43,14 +47,14 @@ TEST_F(StrayReturn, it_does_not_return_to_a_running_replica_that_could_lead_with
 }
 
 TEST_F(StrayReturn, it_does_not_return_to_a_replica_that_a_reassignment_adds) {
-  make_stray();
+  make_reassigned_stray();
   start_with_leader(2, {2}, {1});
   lose_leader();
   expect_kept();
 }
 
 TEST_F(StrayReturn, it_does_not_return_if_a_second_reassignment_removes_that_replica) {
-  make_stray();
+  make_reassigned_stray();
   start_with_leader(2, {2}, {1});
   wire::PartitionChangeRecord removal{.partition_id = 0, .topic_id = topic_, .removing_replicas = {{1}}};
   removal.adding_replicas.emplace();
@@ -60,15 +64,21 @@ TEST_F(StrayReturn, it_does_not_return_if_a_second_reassignment_removes_that_rep
 }
 
 TEST_F(StrayReturn, it_does_not_return_at_the_start_of_such_a_replica) {
-  make_stray();
+  make_reassigned_stray();
   start_with_leader(no_leader, {}, {1});
   expect_kept();
 }
 
 TEST_F(StrayReturn, it_returns_to_an_added_replica_that_has_reached_the_isr) {
-  make_stray();
+  make_reassigned_stray();
   start_with_leader(no_leader, {1}, {1});
   EXPECT_EQ(log_end(), 1);
+}
+
+TEST_F(StrayReturn, one_that_was_never_reassigned_returns_during_a_reassignment) {
+  make_stray();
+  start_with_leader(no_leader, {2}, {2});
+  EXPECT_EQ(log_end(), 1) << "a power failure may have shortened the last leader's log";
 }
 
 TEST_F(StrayReturn, two_strays_take_the_empty_copy_offline) {

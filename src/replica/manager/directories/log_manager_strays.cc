@@ -85,11 +85,11 @@ bool LogManager::may_stray_return(const Partition& partition, const image::Parti
 
 bool LogManager::has_stray_to_compare(const Partition& partition, const image::Partition& metadata) const {
   if (metadata.leader() != no_node) return false;
-  const auto strays = strays_with_records(partition);
-  // A lost history becomes a stray again if another replica is elected.
-  if (std::ranges::any_of(strays, &Strays::Found::has_lost_history)) return true;
-  // Any other folder is then truncated, and deleted if the reassignment is cancelled.
-  return !strays.empty() && !may_be_new_replica(context_.node_id, metadata);
+  // The folder of an earlier assignment would be truncated, and deleted if the reassignment is cancelled. A lost
+  // history becomes a stray again instead.
+  return std::ranges::any_of(strays_with_records(partition), [&](const Strays::Found& stray) {
+    return stray.has_lost_history || !stray.was_reassigned || !may_be_new_replica(context_.node_id, metadata);
+  });
 }
 
 bool LogManager::has_unreplaced_stray(const Partition& partition) const {

@@ -16,12 +16,22 @@ namespace {
 // A stray with this file is never examined again. The broker may get the partition back and lose it again, and those
 // records say nothing about the older folder.
 constexpr std::string_view kept_stray_file = "castellan.kept";
+// The content of that file if the metadata has had the partition without this broker. Otherwise the file is empty.
+constexpr std::string_view reassigned_reason = "reassigned\n";
 // A later log has replaced a stray with this file. No election waits for it, and a lost history never returns.
 constexpr std::string_view superseded_stray_file = "castellan.superseded";
 
-void create_file_in_stray(io::FileSystem& files, const std::string& stray, std::string_view name) {
-  if (const auto created = files.open(io::join(stray, name), io::OpenMode::create); !created)
-    logging::server.warn("{}", created.error().message);
+void create_file_in_stray(io::FileSystem& files, const std::string& stray, std::string_view name,
+                          std::string_view content = {}) {
+  const auto create = [&]() -> Result<void> {
+    TRY(const auto file, files.open(io::join(stray, name), io::OpenMode::create));
+    return content.empty() ? Result<void>{} : file->write_at(0, as_bytes(content));
+  };
+  if (const auto created = create(); !created) logging::server.warn("{}", created.error().message);
+}
+
+bool is_kept_as_reassigned(io::FileSystem& files, const std::string& stray) {
+  return !files.read_file(io::join(stray, kept_stray_file)).value_or(Bytes{}).empty();
 }
 
 }  // namespace
@@ -59,7 +69,8 @@ std::vector<Strays::Found> Strays::find(const log::TopicPartition& name, TopicId
       if (log::read_partition_metadata(files, path).value_or(std::nullopt) != topic) continue;
       found.push_back({.path = path,
                        .has_lost_history = files.exists(io::join(path, log::lost_history_mark)),
-                       .is_superseded = files.exists(io::join(path, superseded_stray_file))});
+                       .is_superseded = files.exists(io::join(path, superseded_stray_file)),
+                       .was_reassigned = stray.was_reassigned || is_kept_as_reassigned(files, path)});
     }
   }
   return found;
@@ -97,7 +108,9 @@ void Strays::examine() {
     if (!strays_.contains(path)) continue;  // It was taken back.
     const auto topic = log::read_partition_metadata(context_.files, path).value_or(std::nullopt);
     const TopicIdPartition id{topic.value_or(TopicId{}), strays_.at(path).name.partition};
+    const auto* metadata = context_.image().topics.partition({id.topic, id.index});
     strays_.at(path).topic = id.topic;
+    strays_.at(path).was_reassigned = metadata && !image::contains(metadata->replicas(), context_.node_id);
     const bool has_kept_records = !kept_.find_in(path).empty() && context_.image().topics.topic(id.topic) != nullptr;
     if (topic && may_be_deleted(id) && !has_kept_records && !context_.files.exists(io::join(path, kept_stray_file)))
       candidates.insert(ids[path] = id);
@@ -114,14 +127,15 @@ void Strays::examine() {
 }
 
 void Strays::on_examined(const std::string& path, bool is_deleted) {
+  Stray& stray = strays_.at(path);
   if (!is_deleted) {
-    create_file_in_stray(context_.files, path, kept_stray_file);
+    const bool adds_reason = stray.was_reassigned && !is_kept_as_reassigned(context_.files, path);
+    create_file_in_stray(context_.files, path, kept_stray_file, adds_reason ? reassigned_reason : "");
     return logging::server.warn(
         "{} is kept, because no metadata record shows that it was deleted, or because it may have records that an "
         "unclean election has lost. It may be their only copy: see doc/operations/runbooks/stray-replicas.md",
         path);
   }
-  Stray& stray = strays_.at(path);
   stray.is_deleted = true;
   // The replica may return before the removal. The replicas that replaced this one had all of its records.
   if (context_.image().topics.topic(stray.topic) != nullptr)
@@ -148,10 +162,12 @@ void Strays::remove(const std::string& path) {
     return logging::server.warn(
         "{} is kept, because its partition has no leader, or has this broker as a replica again", path);
   }
-  const auto [directory, name, topic, is_deleted] = strays_.extract(found).mapped();
+  const Stray stray = strays_.extract(found).mapped();
+  const std::string& directory = stray.directory;
   if (!directories_.by_path(directory)->online()) return;
   // Under this name the next start finishes a removal that was interrupted, also without the folder's topic id.
-  const auto deleted = io::join(directory, log::folder_name(name, log::FolderKind::deleted, context_.prng.uuid()));
+  const auto deleted =
+      io::join(directory, log::folder_name(stray.name, log::FolderKind::deleted, context_.prng.uuid()));
   remover_.remove_later(directory, {context_.files.rename(path, deleted) ? deleted : path}, {});
 }
 

@@ -24,6 +24,7 @@ class Strays {
     std::string path;
     bool has_lost_history = false;
     bool is_superseded = false;
+    bool was_reassigned = false;  // The metadata has had its partition without this broker.
   };
 
   Strays(Context& context, LogDirectories& directories, FileRemover& remover, KeptRecords& kept)
@@ -53,6 +54,7 @@ class Strays {
     log::TopicPartition name;
     TopicId topic;
     bool is_deleted = false;
+    bool was_reassigned = false;
   };
   bool may_be_deleted(const TopicIdPartition& id) const;
   void on_examined(const std::string& path, bool is_deleted);
