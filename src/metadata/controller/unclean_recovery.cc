@@ -164,8 +164,9 @@ void UncleanRecovery::note(std::string_view topic, int32_t index, const Comparis
                                  elects_empty ? ", which has no records" : "");
   const char* separator = ":";
   for (const Candidate& each : comparison.candidates) {
-    text += fmt::format("{} replica {} {}{}", std::exchange(separator, ";"), each.id, candidate_text(each),
-                        each.has_stray ? ", beside a stray" : "");
+    text += fmt::format("{} replica {} {}{}{}", std::exchange(separator, ";"), each.id, candidate_text(each),
+                        each.has_stray ? ", beside a stray" : "",
+                        each.is_restarting ? ", and its broker is restarting" : "");
   }
   if (verdict.action == Verdict::Action::wait || verdict.action == Verdict::Action::wait_for_operator) {
     text += fmt::format(
