@@ -5,6 +5,7 @@
 
 #include "common/base/check.h"
 #include "common/base/planted_fault.h"
+#include "log/directory/partition_folder.h"
 #include "log/log.h"
 #include "log/recovery/producer_replay.h"
 #include "log/segment.h"
@@ -38,7 +39,9 @@ void forget_truncated_bytes(Integrity& integrity, const Segment& segment, int64_
 Keep Log::what_to_keep_from(int64_t offset) const {
   if (!parts_.config.is_partition) return Keep::nothing;
   if (offset < parts_.high_watermark) return Keep::until_removed;
-  return offset < parts_.inherited_end ? Keep::for_some_days : Keep::nothing;
+  if (offset >= parts_.inherited_end) return Keep::nothing;
+  // Such a folder can be a stray or a restored copy, whose high watermark is lost.
+  return folder().files().exists(folder().path(lost_records_mark)) ? Keep::until_removed : Keep::for_some_days;
 }
 
 Result<bool> Log::truncate_to(int64_t offset, WallTime now) {

@@ -74,6 +74,17 @@ TEST(TruncatedFiles, records_above_an_old_checkpoint_are_kept_for_some_days) {
   EXPECT_TRUE(follower.content().empty());
 }
 
+TEST(TruncatedFiles, those_of_a_folder_that_has_lost_records_never_expire) {
+  Follower follower;
+  follower.log.reset();
+  ASSERT_TRUE(follower.files.replace_file(follower.path("castellan.records-lost"), {}));
+  follower.start();
+  ASSERT_TRUE(follower.log->truncate_to(3, follower.now));
+  follower.expire_files();
+  EXPECT_EQ(follower.content(), follower.written_from(3));
+  EXPECT_FALSE(follower.log->folder().take_kept_files().empty());
+}
+
 TEST(TruncatedFiles, a_second_truncation_at_the_same_time_replaces_no_file) {
   Follower follower;
   ASSERT_TRUE(follower.log->truncate_to(0, follower.now));

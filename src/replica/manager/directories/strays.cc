@@ -16,7 +16,7 @@ namespace {
 // A stray with this file is never examined again. The broker may get the partition back and lose it again, and those
 // records say nothing about the older folder.
 constexpr std::string_view kept_stray_file = "castellan.kept";
-// The content of that file if the metadata has had the partition without this broker. Otherwise the file is empty.
+// The content of that file once this broker has seen the partition without its replica. Until then it is empty.
 constexpr std::string_view reassigned_reason = "reassigned\n";
 // A later log has replaced a stray with this file. No election waits for it, and a lost history never returns.
 constexpr std::string_view superseded_stray_file = "castellan.superseded";

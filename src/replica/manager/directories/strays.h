@@ -24,7 +24,7 @@ class Strays {
     std::string path;
     bool has_lost_history = false;
     bool is_superseded = false;
-    bool was_reassigned = false;  // The metadata has had its partition without this broker.
+    bool was_reassigned = false;  // This broker has seen the partition without its replica.
   };
 
   Strays(Context& context, LogDirectories& directories, FileRemover& remover, KeptRecords& kept)
