@@ -11,6 +11,8 @@ permissions:
 
 env:
   CCACHE_DIR: /var/cache/ci/ccache
+  # Each run writes the compiler's wrapper again, so its modification time identifies nothing.
+  CCACHE_COMPILERCHECK: "%compiler% --version"
   CCACHE_MAXSIZE: 2G
   XDG_CACHE_HOME: /var/cache/ci # scripts/lint remembers the good files in castellan/lint there
 

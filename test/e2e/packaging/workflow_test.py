@@ -6,6 +6,7 @@ import os
 import re
 import subprocess
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -23,7 +24,7 @@ def step(job, action):
 
 
 def output_in_workflow(*command):
-    variables = dict(re.findall(r"(?m)^  ([A-Z_]+): (\S+)", WORKFLOW))
+    variables = dict(re.findall(r"(?m)^  ([A-Z_]+): \"?([^\"#\n]*[^\"#\s])", WORKFLOW))
     return subprocess.check_output(command, cwd=ROOT, env=os.environ | variables, text=True, timeout=60).strip()
 
 
@@ -37,6 +38,19 @@ class Workflow(unittest.TestCase):
         folder = output_in_workflow(need_program("ccache"), "--get-config", "cache_dir")
         self.assert_kept("test", folder)
         self.assert_kept("clang", folder)
+
+    def test_the_compiler_cache_outlasts_a_new_wrapper_of_the_same_compiler(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        ccache, wrapper = [need_program("ccache"), "--dir", folder], folder / "c++"
+        wrapper.write_text(f'#!/bin/sh\nexec {need_program("c++")} "$@"\n')
+        wrapper.chmod(0o755)
+        (folder / "a.cc").write_text("int a;\n")
+        for modified in (1, 2):
+            os.utime(wrapper, (modified, modified))
+            output_in_workflow(
+                "env", f"CCACHE_DIR={folder}", ccache[0], wrapper, "-c", folder / "a.cc", "-o", folder / "a.o"
+            )
+        self.assertIn("cache_miss\t1", output_in_workflow(*ccache, "--print-stats").splitlines())
 
     def test_the_marks_of_the_lint_are_kept(self):
         script = "import runpy; print(runpy.run_path('scripts/lint')['MARKS'])"
