@@ -19,11 +19,12 @@ HOUR = 3600
 # Moves the wall clock by what a file says, and no other clock.
 CLOCK = r"""
 #define _GNU_SOURCE
-#include <dlfcn.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
+#include <unistd.h>
 static long jump(void) {
   long seconds = 0;
   FILE *file = fopen(getenv("CLOCK_JUMP"), "r");
@@ -31,9 +32,8 @@ static long jump(void) {
   return seconds;
 }
 int clock_gettime(clockid_t clock, struct timespec *time) {
-  static int (*real)(clockid_t, struct timespec *);
-  if (!real) real = (int (*)(clockid_t, struct timespec *))dlsym(RTLD_NEXT, "clock_gettime");
-  int result = real(clock, time);
+  /* The address sanitizer reads the clock inside malloc, where dlsym must not run. */
+  int result = syscall(SYS_clock_gettime, clock, time);
   if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) time->tv_sec += jump();
   return result;
 }
