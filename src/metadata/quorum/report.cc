@@ -3,6 +3,9 @@
 
 #include "metadata/quorum/report.h"
 
+#include <algorithm>
+#include <ranges>
+
 #include "metadata/quorum/raft_loop.h"
 
 namespace castellan::quorum {
@@ -15,6 +18,14 @@ std::string state_of(const raft::Role& role, bool is_voter, bool has_voted) {
   word[0] = static_cast<char>(word[0] - 'A' + 'a');
   const bool tells_of_its_vote = std::holds_alternative<raft::Unattached>(role) || std::holds_alternative<raft::Prospective>(role);
   return tells_of_its_vote && has_voted ? word + "-voted" : word;
+}
+
+// Returns whether this replica cannot lead alone, and knows a node that could help it to find a leader.
+bool needs_other_nodes(const raft::Core& core, const raft::Config& config) {
+  if (core.voters().is_only_voter(core.self()) && core.has_what_was_promised()) return false;
+  const auto is_other_voter = [&](const auto& voter) { return voter.first != config.id; };
+  const auto is_other_address = [&](const raft::Endpoint& address) { return !std::ranges::contains(config.listeners | std::views::values, address); };
+  return std::ranges::any_of(core.voters(), is_other_voter) || std::ranges::any_of(config.bootstrap_servers, is_other_address);
 }
 
 }  // namespace
@@ -40,6 +51,7 @@ void RaftLoop::post_report(std::function<void(QuorumReport)> done) {
     report.log_end_epoch = core_->log().last_epoch();
     report.voters = core_->voters().size();
     for (const auto& [id, voter] : core_->voters()) report.voter_listeners[id] = voter.endpoints;
+    report.needs_other_nodes = needs_other_nodes(*core_, core_config_);
     report.ignores_static_voters = core_->ignores_static_voters();
     report.changes_voters = core_->changes_voters();
     if (const auto* leader = std::get_if<raft::Leader>(&core_->role())) {

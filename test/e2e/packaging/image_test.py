@@ -101,15 +101,18 @@ class OneContainer(unittest.TestCase):
         self.kafka.start().wait_for_log("configuring")
         self.assertEqual(health(self.kafka), (1, "not live: the node is starting\n"))
 
-    def test_health_is_readiness_only_if_the_settings_name_no_other_controller(self):
+    def test_health_is_readiness_only_for_the_only_voter(self):
         def dynamic(servers, options):
             quorum = {"KAFKA_CONTROLLER_QUORUM_VOTERS": "", "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS": servers}
             return node() | quorum | {"CASTELLAN_FORMAT_OPTIONS": options}
 
+        two_voters = "1@kafka:9093:MvDxzVmcRsaTz33bUuRU6A,2@second:9093:07R5amHmR32VDA6jHkGbTA"
         cases = [
             ("ready", {}),
             ("ready", node(roles="controller")),
             ("ready", dynamic("kafka:9093", "--standalone")),
+            ("ready", dynamic("kafka:9093,second:9093", "--standalone")),
+            ("live", dynamic("kafka:9093", f"--initial-controllers {two_voters}")),
             ("live", dynamic("kafka:9093,localhost:9193", "--no-initial-controllers")),
             ("live", dynamic("other:9093", "--no-initial-controllers")),
             ("live", node(voters=["kafka", "second", "third"])),

@@ -61,7 +61,7 @@ class FrozenDisk(unittest.TestCase):
             with node.connect(timeout=0.5) as client, self.assertRaises(OSError):
                 client.produce("t", 0, batch)
             wait_until(lambda: "has not responded" in get(node, "/ready")[1], 30, "the node is not ready")
-            for path, expected in ("/ready", 503), ("/in-sync", 503), ("/live", 200):
+            for path, expected in ("/ready", 503), ("/ready?scope=node", 503), ("/in-sync", 503), ("/live", 200):
                 status, text = get(node, path)
                 self.assertEqual(status, expected, path)
                 self.assertIn(f"the file system of {node.data} hangs", text)

@@ -78,7 +78,8 @@ std::string Observability::url() const {
 void Observability::handle(const net::HttpRequest& request, net::HttpListener::Answer answer) {
   const std::string& path = request.path;
   if (request.is_post && !HttpLogin::serves(path)) return answer({.status = 405, .body = "GET and HEAD are served here\n"});
-  if (path == "/live") return answer({.body = broker_hang().empty() ? "live\n" : fmt::format("live, but {}\n", broker_hang())});
+  if (path == "/live") return answer(liveness());
+  if (path == "/ready" && request.query == "scope=node") return respond_without_other_nodes(std::move(answer));
   if (path == "/ready") return answer_ready(std::move(answer));
   if (path == "/in-sync") return answer_in_sync(request.query != "scope=node", std::move(answer));
   if (health_only_) return answer({.status = 404, .body = "set castellan.http.address for more than /ready and /live\n"});
@@ -116,6 +117,21 @@ void Observability::handle_page(const net::HttpRequest& request, net::HttpListen
   const auto serve = [page, request, respond](Viewer viewer) { page->handle(request, std::move(viewer), respond); };
   if (page->requires_login()) return login_->authenticate(request, respond, serve);
   serve({.principal = std::string(anonymous_principal), .address = request.remote_address});
+}
+
+net::HttpAnswer Observability::liveness() const {
+  return {.body = broker_hang().empty() ? "live\n" : fmt::format("live, but {}\n", broker_hang())};
+}
+
+// The settings cannot tell whether a node is alone, because the voter set changes while the cluster runs.
+// A replica that has not started reports no need of other nodes, so the response is then "not ready".
+void Observability::respond_without_other_nodes(net::HttpListener::Answer respond) {
+  parts_->metadata->report([this, respond = std::move(respond)](const quorum::QuorumReport& report) {
+    parts_->reactor.post([this, respond, needs_other_nodes = report.needs_other_nodes] {
+      if (needs_other_nodes) return respond(liveness());
+      answer_ready(respond);
+    });
+  });
 }
 
 void Observability::answer_ready(net::HttpListener::Answer answer) {

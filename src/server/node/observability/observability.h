@@ -5,6 +5,7 @@
 //
 //   /metrics   everything that is counted, in Prometheus' text form (doc/reference/metrics.md)
 //   /ready     200 "ready", or 503 with a line for each thing that is missing
+//   /ready?scope=node   as /live on a node that needs other nodes for a quorum leader, otherwise as /ready
 //   /in-sync   the same, with the further conditions of server/node/observability/in_sync.h
 //   /live      200 while the process serves its network loop
 //   /          the page (server/node/observability/page_service.h)
@@ -73,6 +74,8 @@ class Observability {
   void handle_metrics(const net::HttpRequest& request, net::HttpListener::Answer answer);
   void handle_page(const net::HttpRequest& request, net::HttpListener::Answer answer);
   void answer_ready(net::HttpListener::Answer answer);
+  void respond_without_other_nodes(net::HttpListener::Answer respond);
+  net::HttpAnswer liveness() const;
   // scrape.cc
   struct Scrape;
   void answer_metrics(net::HttpListener::Answer answer);

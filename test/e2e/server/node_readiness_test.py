@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""/ready?scope=node, which the image's health check requests, depends on no other node."""
+
+import re
+import sys
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from lib.doctor import format_node
+from lib.node import Node, wait_until
+from lib.ports import free_ports
+from lib.quorum import Quorum
+from lib.watching import get, watched
+
+ROUTE = "/ready?scope=node"
+READY, LIVE = (200, "ready\n"), (200, "live\n")
+
+
+class SingleNode(unittest.TestCase):
+    def setUp(self):
+        self.node = self.enterContext(watched(Node("castellan", start=False)))
+
+    def first_success(self):
+        def success():
+            response = get(self.node, ROUTE)
+            return response if response[0] == 200 else None
+
+        return wait_until(success, 60, self.node.log_tail, interval=0)
+
+    def assert_has_no_leader(self):
+        self.node.start(wait=False)
+        wait_until(lambda: "the quorum has no leader" in get(self.node, ROUTE)[1], 30, self.node.log_tail)
+        # The first response can be older than the start of the quorum's replica.
+        self.assertEqual(get(self.node, ROUTE)[0], 503)
+
+    def test_it_passes_only_when_it_is_ready_also_after_a_restart(self):
+        self.node.properties["controller.quorum.bootstrap.servers"] += f",127.0.0.1:{free_ports(1)[0]}"
+        self.node.format()
+        for _ in range(5):
+            self.node.start(wait=False)
+            self.assertEqual(self.first_success(), READY)
+            self.node.kill()
+
+    def test_it_fails_if_it_was_formatted_without_voters(self):
+        format_node(self.node, "--no-initial-controllers")
+        self.assert_has_no_leader()
+
+    def test_it_fails_if_the_only_voter_has_another_directory_id(self):
+        self.node.format()
+        path = self.node.data / "meta.properties"
+        path.write_text(re.sub(r"directory.id=.*", "directory.id=MvDxzVmcRsaTz33bUuRU6A", path.read_text()))
+        self.assert_has_no_leader()
+
+
+class Cluster(unittest.TestCase):
+    def setUp(self):
+        self.quorum = self.enterContext(Quorum(["castellan"], start=False))
+        self.first = watched(self.quorum.controllers[0])
+        self.first.initial = ["--standalone"]
+        watched(self.quorum.broker)
+        self.quorum.start()
+        wait_until(lambda: get(self.first, ROUTE) == READY, 30, self.first.log_tail)
+
+    def assert_live_without_a_leader(self, node):
+        wait_until(lambda: "the quorum has no leader" in get(node, "/ready")[1], 30, node.log_tail)
+        self.assertEqual(get(node, ROUTE), LIVE)
+
+    def test_it_follows_the_voter_set_of_a_controller_whose_settings_name_only_itself(self):
+        second = self.quorum.new_controller(2)
+        self.assertEqual(get(self.first, ROUTE), READY, "an observer is not needed")
+        self.quorum.add_voter(second)
+        self.assertEqual(get(self.first, ROUTE), LIVE)
+
+        second.kill()
+        self.first.kill()
+        self.first.start()
+        self.assert_live_without_a_leader(self.first)
+
+        second.start()
+        self.quorum.leader()
+        self.quorum.remove_voter(second)
+        wait_until(lambda: get(self.first, ROUTE) == READY, 30, self.first.log_tail)
+
+    def test_a_broker_is_live_without_its_only_controller(self):
+        self.first.kill()
+        wait_until(lambda: get(self.quorum.broker, "/ready")[0] == 503, 30, self.quorum.broker.log_tail)
+        self.assertEqual(get(self.quorum.broker, ROUTE), LIVE)
+
+    def test_a_first_voter_that_has_lost_its_log_is_live_while_it_looks_for_the_other_controllers(self):
+        second = self.quorum.new_controller(2)
+        self.quorum.add_voter(second)
+        self.quorum.create("acknowledged")
+        second.kill()
+        self.first.stop()
+        for segment in self.first.metadata_log.glob("*.log"):
+            segment.unlink()
+        self.first.properties["controller.quorum.bootstrap.servers"] += f",127.0.0.1:{second.controller_port}"
+        self.first.start()
+        self.assertIn("If it is the only voter", self.first.log_text())
+        self.assert_live_without_a_leader(self.first)
+
+
+if __name__ == "__main__":
+    unittest.main()
