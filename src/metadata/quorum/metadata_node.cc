@@ -6,6 +6,7 @@
 #include "metadata/authorizer/authorizer.h"
 #include "metadata/quorum/logged_access.h"
 #include "metadata/quorum/metadata_loop.h"
+#include "metadata/quorum/own_address.h"
 #include "metadata/quorum/raft_loop.h"
 #include "metadata/quorum/voter_audit.h"
 #include "metadata/raft/rpc.h"
@@ -59,7 +60,6 @@ raft::Config core_config(const Options& options) {
 }
 
 void warn_of_local_address(const raft::Config& config, const Options& options) {
-  const auto is_local = [](const raft::Endpoint& address) { return address.host == "localhost" || address.host == "127.0.0.1" || address.host == "::1"; };
   const auto configured = config.static_voters.endpoint(config.id, config.default_listener);
   const auto advertised = config.listeners.find(config.default_listener);
   if (config.static_voters.size() < 2 || !configured || is_local(*configured) || advertised == config.listeners.end() || !is_local(advertised->second)) return;

@@ -4,8 +4,8 @@
 #include "metadata/quorum/report.h"
 
 #include <algorithm>
-#include <ranges>
 
+#include "metadata/quorum/own_address.h"
 #include "metadata/quorum/raft_loop.h"
 
 namespace castellan::quorum {
@@ -23,8 +23,10 @@ std::string state_of(const raft::Role& role, bool is_voter, bool has_voted) {
 // Returns whether this replica cannot lead alone, and knows a node that could help it to find a leader.
 bool needs_other_nodes(const raft::Core& core, const raft::Config& config) {
   if (core.voters().is_only_voter(core.self()) && core.has_what_was_promised()) return false;
+  // `castellan quorum drop-metadata` leaves no voters, but the leader.
+  if (core.leader().value_or(config.id) != config.id) return true;
   const auto is_other_voter = [&](const auto& voter) { return voter.first != config.id; };
-  const auto is_other_address = [&](const raft::Endpoint& address) { return !std::ranges::contains(config.listeners | std::views::values, address); };
+  const auto is_other_address = [&](const raft::Endpoint& address) { return !is_own_address(address, config.listeners); };
   return std::ranges::any_of(core.voters(), is_other_voter) || std::ranges::any_of(config.bootstrap_servers, is_other_address);
 }
 

@@ -32,7 +32,7 @@ struct QuorumReport {
   std::map<NodeId, raft::Endpoints> voter_listeners;
   // On the leader: how long ago each voter has fetched. None if it has not in this epoch.
   std::map<NodeId, std::optional<Duration>> voter_silences;
-  bool needs_other_nodes = false;      // it cannot lead alone, and knows another voter or bootstrap server
+  bool needs_other_nodes = false;      // it cannot lead alone, and knows another leader, voter or bootstrap server
   bool ignores_static_voters = false;  // controller.quorum.voters is set, and the log has voters
   bool changes_voters = false;         // leader: a change is under way
   size_t observers = 0;            // that the leader has heard of lately; 0 elsewhere

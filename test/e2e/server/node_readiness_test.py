@@ -11,7 +11,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.doctor import format_node
 from lib.node import Node, wait_until
 from lib.ports import free_ports
-from lib.quorum import Quorum
+from lib.quorum import Quorum, offline_command
 from lib.watching import get, watched
 
 ROUTE = "/ready?scope=node"
@@ -45,7 +45,11 @@ class SingleNode(unittest.TestCase):
 
     def test_it_fails_if_it_was_formatted_without_voters(self):
         format_node(self.node, "--no-initial-controllers")
-        self.assert_has_no_leader()
+        for host in ("127.0.0.1", "localhost"):
+            with self.subTest(host):
+                self.node.properties["controller.quorum.bootstrap.servers"] = f"{host}:{self.node.controller_port}"
+                self.assert_has_no_leader()
+            self.node.kill()
 
     def test_it_fails_if_the_only_voter_has_another_directory_id(self):
         self.node.format()
@@ -82,6 +86,23 @@ class Cluster(unittest.TestCase):
         self.quorum.leader()
         self.quorum.remove_voter(second)
         wait_until(lambda: get(self.first, ROUTE) == READY, 30, self.first.log_tail)
+
+    def test_a_voter_that_has_dropped_its_metadata_is_live_until_the_leader_contacts_it(self):
+        others = [self.quorum.new_controller(node_id) for node_id in (2, 3)]
+        for other in others:
+            self.quorum.add_voter(other)
+        self.first.stop()
+        self.quorum.leader()
+        self.first.start()
+        wait_until(lambda: get(self.first, "/ready") == READY, 30, self.first.log_tail)
+        self.first.stop()
+        for other in others:
+            other.kill()
+        dropped = offline_command(self.first, "drop-metadata", "--yes")
+        self.assertEqual(dropped.returncode, 0, dropped.stderr)
+        self.first.start()
+        self.assertEqual(get(self.first, "/ready")[0], 503)
+        self.assertEqual(get(self.first, ROUTE), LIVE)
 
     def test_a_broker_is_live_without_its_only_controller(self):
         self.first.kill()
