@@ -3,6 +3,7 @@
 """What sanitizers say in any process that a test starts, whoever reads its output and however it ends."""
 
 import os
+import re
 from pathlib import Path
 
 from runner.tally import Tally
@@ -14,6 +15,9 @@ OPTIONS = {
     # Its deadlock detector aborts at 64 locks held by one thread, and reactor 0 may hold one for each partition.
     "TSAN_OPTIONS": "halt_on_error=1:detect_deadlocks=0",
 }
+# LeakSanitizer probes ptrace in a child. If a signal interrupts its wait for that child, it prints an unset status.
+# The leak check still runs, and has its own report if it finds a leak or cannot use ptrace.
+INTERRUPTED_PROBE = re.compile(r"==\d+==WARNING: ptrace appears to be blocked .*\n==\d+==Child exited with signal .*\n")
 
 
 def environment(folder: Path) -> dict[str, str]:
@@ -24,6 +28,8 @@ def environment(folder: Path) -> dict[str, str]:
 def tell(folder: Path, name: str, tally: Tally) -> None:
     """Each report since the last call is a failure of its own."""
     for path in sorted(folder.glob("report*")):
-        print(path.read_text(errors="replace")[:12000], flush=True)
+        report = path.read_text(errors="replace")
+        print(report[:12000], flush=True)
         path.unlink()
-        tally.fail(name, "a sanitizer's report")
+        if not INTERRUPTED_PROBE.fullmatch(report):
+            tally.fail(name, "a sanitizer's report")
