@@ -71,6 +71,8 @@ struct Options {
   DirectoryId directory_id;      // of its meta.properties
   // The controller listeners, by upper-case name, as other nodes reach them; none on a broker.
   raft::Endpoints controller_listeners;
+  // The known addresses of those listeners: the advertised ones and the bound ones. A wildcard has this machine's name.
+  std::vector<raft::Endpoint> own_addresses;
   uint64_t seed = 0;
   // While this replica does not lead, so long may committed records wait for others, to be applied together with them. For a
   // node whose image nobody waits for; a new leader applies what is waiting at once.

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <algorithm>
+#include <span>
 
 #include "metadata/raft/types.h"
 
@@ -15,10 +16,10 @@ inline bool is_local(const raft::Endpoint& address) {
   return address.host == "localhost" || address.host == "127.0.0.1" || address.host == "::1";
 }
 
-// Returns whether the address is one of `advertised`, or has such a port on the loopback interface.
-inline bool is_own_address(const raft::Endpoint& address, const raft::Endpoints& advertised) {
-  return std::ranges::any_of(advertised, [&](const auto& listener) {
-    return address == listener.second || (is_local(address) && address.port == listener.second.port);
+// Returns whether the address is one of `own`, or has such a port on the loopback interface.
+inline bool is_own_address(const raft::Endpoint& address, std::span<const raft::Endpoint> own) {
+  return std::ranges::any_of(own, [&](const raft::Endpoint& one) {
+    return address == one || (is_local(address) && address.port == one.port);
   });
 }
 

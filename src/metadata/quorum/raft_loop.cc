@@ -27,6 +27,7 @@ RaftLoop::RaftLoop(Surroundings surroundings, const Options& options, raft::Conf
       directory_(options.directory),
       cluster_id_(options.cluster_id),
       core_config_(std::move(config)),
+      own_addresses_(options.own_addresses),
       folder_(std::move(directory.folder)),
       log_(std::move(directory.log)),
       recovered_(std::move(directory.recovered)),

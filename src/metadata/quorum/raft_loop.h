@@ -224,6 +224,7 @@ class RaftLoop final : public Loop {
   std::string directory_;
   std::string cluster_id_;
   raft::Config core_config_;
+  std::vector<raft::Endpoint> own_addresses_;
   std::string folder_;
   std::unique_ptr<log::Log> log_;
   raft::Recovered recovered_;  // until start

@@ -21,12 +21,12 @@ std::string state_of(const raft::Role& role, bool is_voter, bool has_voted) {
 }
 
 // Returns whether this replica cannot lead alone, and knows a node that could help it to find a leader.
-bool needs_other_nodes(const raft::Core& core, const raft::Config& config) {
+bool needs_other_nodes(const raft::Core& core, const raft::Config& config, std::span<const raft::Endpoint> own_addresses) {
   if (core.voters().is_only_voter(core.self()) && core.has_what_was_promised()) return false;
   // `castellan quorum drop-metadata` leaves no voters, but the leader.
   if (core.leader().value_or(config.id) != config.id) return true;
   const auto is_other_voter = [&](const auto& voter) { return voter.first != config.id; };
-  const auto is_other_address = [&](const raft::Endpoint& address) { return !is_own_address(address, config.listeners); };
+  const auto is_other_address = [&](const raft::Endpoint& address) { return !is_own_address(address, own_addresses); };
   return std::ranges::any_of(core.voters(), is_other_voter) || std::ranges::any_of(config.bootstrap_servers, is_other_address);
 }
 
@@ -53,7 +53,7 @@ void RaftLoop::post_report(std::function<void(QuorumReport)> done) {
     report.log_end_epoch = core_->log().last_epoch();
     report.voters = core_->voters().size();
     for (const auto& [id, voter] : core_->voters()) report.voter_listeners[id] = voter.endpoints;
-    report.needs_other_nodes = needs_other_nodes(*core_, core_config_);
+    report.needs_other_nodes = needs_other_nodes(*core_, core_config_, own_addresses_);
     report.ignores_static_voters = core_->ignores_static_voters();
     report.changes_voters = core_->changes_voters();
     if (const auto* leader = std::get_if<raft::Leader>(&core_->role())) {

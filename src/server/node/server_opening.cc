@@ -112,6 +112,11 @@ Result<void> Server::open() {
   options.directory_id = directories_.metadata_directory_id;
   for (const auto& listener : advertised(config_->advertised_controller_listeners)) {
     options.controller_listeners[listener.name] = {listener.host, listener.port};
+    options.own_addresses.push_back({listener.host, listener.port});
+  }
+  for (const auto& listener : config_->controller_listeners) {
+    const bool is_wildcard = listener.host.empty() || listener.host == "0.0.0.0" || listener.host == "::";
+    options.own_addresses.push_back({is_wildcard ? unresolved_host_name() : listener.host, listener.port});
   }
   options.seed = entropy_->next();
   options.metrics = &metrics_;

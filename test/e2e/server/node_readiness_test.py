@@ -3,6 +3,7 @@
 """/ready?scope=node, which the image's health check requests, depends on no other node."""
 
 import re
+import subprocess
 import sys
 import unittest
 from pathlib import Path
@@ -11,6 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.doctor import format_node
 from lib.node import Node, wait_until
 from lib.ports import free_ports
+from lib.privileges import in_own_network
 from lib.quorum import Quorum, offline_command
 from lib.watching import get, watched
 
@@ -50,6 +52,37 @@ class SingleNode(unittest.TestCase):
                 self.node.properties["controller.quorum.bootstrap.servers"] = f"{host}:{self.node.controller_port}"
                 self.assert_has_no_leader()
             self.node.kill()
+
+    def assert_responds_in_own_network(self, bound, server, expected):
+        """Starts a node without voters on a machine whose name is 127.0.0.4."""
+        port, properties = self.node.controller_port, self.node.properties
+        broker = f"PLAINTEXT://{self.node.bootstrap}"
+        properties["listeners"] = f"{broker},CONTROLLER://{bound}:{port}"
+        properties["advertised.listeners"] = f"{broker},CONTROLLER://127.0.0.3:{port}"
+        properties["controller.quorum.bootstrap.servers"] = f"{server}:{port}"
+        format_node(self.node, "--no-initial-controllers")
+        with_host_name = ["unshare", "--uts", "sh", "-ec", 'hostname 127.0.0.4; exec "$@"', "-"]
+        self.node.start(wait=False, prefix=[*in_own_network(), *with_host_name])
+
+        def response(route):
+            script = 'exec 3<> /dev/tcp/127.0.0.1/$0; printf "GET $1 HTTP/1.0\\r\\n\\r\\n" >&3; cat <&3'
+            network = f"--net=/proc/{self.node.process.pid}/ns/net"
+            command = ["nsenter", network, "bash", "-c", script, str(self.node.http_port), route]
+            return subprocess.run(command, capture_output=True, text=True, timeout=30, check=False).stdout
+
+        wait_until(lambda: "the quorum has no leader" in response("/ready"), 30, self.node.log_tail)
+        wait_until(lambda: expected in response(ROUTE), 30, lambda: response(ROUTE))
+        # The first response can be older than the start of the quorum's replica.
+        self.assertIn(expected, response(ROUTE))
+
+    def test_its_bound_address_is_no_other_controller(self):
+        self.assert_responds_in_own_network("127.0.0.2", "127.0.0.2", "the quorum has no leader")
+
+    def test_its_host_name_is_no_other_controller_if_it_listens_on_all_addresses(self):
+        self.assert_responds_in_own_network("", "127.0.0.4", "the quorum has no leader")
+
+    def test_its_host_name_is_another_controller_if_it_listens_on_another_address(self):
+        self.assert_responds_in_own_network("127.0.0.2", "127.0.0.4", "\nlive\n")
 
     def test_it_fails_if_the_only_voter_has_another_directory_id(self):
         self.node.format()

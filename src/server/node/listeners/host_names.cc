@@ -39,9 +39,13 @@ std::vector<std::string> addresses_to_bind(const std::string& host) {
   return ipv4.empty() ? std::vector{host} : ipv4;
 }
 
-std::string own_host_name() {
+std::string unresolved_host_name() {
   char name[256] = {};
-  if (::gethostname(name, sizeof name - 1) != 0) return "localhost";
+  return ::gethostname(name, sizeof name - 1) == 0 ? name : "localhost";
+}
+
+std::string own_host_name() {
+  const std::string name = unresolved_host_name();
   const Addresses found = resolve(name, AI_CANONNAME);
   const std::string full = found && found->ai_canonname != nullptr ? found->ai_canonname : "";
   return full.empty() || full.starts_with("localhost") ? name : full;  // that is every machine's

@@ -14,6 +14,9 @@ namespace castellan::node {
 // addresses) or unknown: whoever binds it says what is wrong.
 std::vector<std::string> addresses_to_bind(const std::string& host);
 
+// Returns the name that the kernel has for this machine.
+std::string unresolved_host_name();
+
 // This machine's name as others can resolve it: the one with its domain, where the resolver knows it.
 std::string own_host_name();
 
