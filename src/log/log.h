@@ -109,6 +109,12 @@ class Log {
   int64_t last_stable_offset() const { return parts_.last_stable_offset(); }  // min(high watermark, first open transaction)
   // Clipped to [log start, log end].
   void set_high_watermark(int64_t offset);
+  // A truncation treats the offsets below as committed, also above the high watermark (log/maybe_committed.h).
+  int64_t maybe_committed_end() const { return parts_.maybe_committed_end.offset(); }
+  // Raises that offset to the end of what earlier processes wrote, because the stored high watermark may be lost.
+  void distrust_stored_high_watermark();
+  // Takes over what `original`, which has the same records, knows about their commit. After an error this log must not replace it.
+  Result<void> take_commit_state(const Log& original);
 
   // --- append
   // Validated batches of a leader: offsets are assigned from the log's end and patched into `batches`, as the epoch is.

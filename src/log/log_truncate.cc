@@ -5,7 +5,6 @@
 
 #include "common/base/check.h"
 #include "common/base/planted_fault.h"
-#include "log/directory/partition_folder.h"
 #include "log/log.h"
 #include "log/recovery/producer_replay.h"
 #include "log/segment.h"
@@ -38,10 +37,19 @@ void forget_truncated_bytes(Integrity& integrity, const Segment& segment, int64_
 
 Keep Log::what_to_keep_from(int64_t offset) const {
   if (!parts_.config.is_partition) return Keep::nothing;
-  if (offset < parts_.high_watermark) return Keep::until_removed;
-  if (offset >= parts_.inherited_end) return Keep::nothing;
-  // Such a folder can be a stray or a restored copy, whose high watermark is lost.
-  return folder().files().exists(folder().path(lost_records_mark)) ? Keep::until_removed : Keep::for_some_days;
+  if (offset < std::max(high_watermark(), maybe_committed_end())) return Keep::until_removed;
+  return offset < parts_.inherited_end ? Keep::for_some_days : Keep::nothing;
+}
+
+void Log::distrust_stored_high_watermark() {
+  if (parts_.inherited_end > std::max(high_watermark(), maybe_committed_end())) parts_.maybe_committed_end.set(parts_.inherited_end);
+}
+
+Result<void> Log::take_commit_state(const Log& original) {
+  set_high_watermark(original.high_watermark());
+  parts_.inherited_end = std::min(original.parts_.inherited_end, log_end_offset());
+  parts_.maybe_committed_end.set(std::min(original.maybe_committed_end(), log_end_offset()));
+  return parts_.maybe_committed_end.write();
 }
 
 Result<bool> Log::truncate_to(int64_t offset, WallTime now) {
@@ -101,6 +109,7 @@ Result<void> Log::truncate_files(int64_t offset, Keep keep, WallTime now) {
   if (kept.size() != aborted->size()) TRY_VOID(segment.write_aborted(std::move(kept)));
   parts_.segments.set_end_offset(end);
   parts_.inherited_end = std::min(parts_.inherited_end, end);
+  parts_.maybe_committed_end.set(std::min(maybe_committed_end(), end));
   TRY_VOID(epoch_file().keep_between(log_start_offset(), end));
   TRY_VOID(parts_.snapshots.remove_if([end](int64_t at) { return at > end; }));
   // The active segment has no digest that a repair could check.
@@ -115,7 +124,8 @@ Result<void> Log::truncate_files(int64_t offset, Keep keep, WallTime now) {
 
 TruncationCost Log::truncation_cost(int64_t offset) const {
   if (offset >= log_end_offset()) return TruncationCost::low;
-  if (cleaner_.is_swapping() || offset < std::max({high_watermark(), parts_.inherited_end, parts_.segments.active_offset()})) return TruncationCost::sync;
+  if (cleaner_.is_swapping() || offset < std::max({high_watermark(), parts_.inherited_end, maybe_committed_end(), parts_.segments.active_offset()}))
+    return TruncationCost::sync;
   uint64_t bytes = 0;
   for (auto segment = parts_.segments.last();; --segment) {
     bytes += segment->second->size();
@@ -154,6 +164,7 @@ Result<void> Log::truncate_fully_and_start_at(int64_t offset) {
   parts_.segments.set_end_offset(offset);
   parts_.high_watermark = offset;
   parts_.inherited_end = 0;
+  parts_.maybe_committed_end.set(0);
   return {};
 }
 

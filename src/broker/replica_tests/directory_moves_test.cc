@@ -361,5 +361,21 @@ TEST_F(DirectoryMoves, the_copy_keeps_the_mark_of_a_lost_history) {
   EXPECT_TRUE(disk_->exists(io::join(to_ + "/t-0", log::lost_history_mark)));
 }
 
+TEST_F(DirectoryMoves, the_copy_keeps_the_end_of_maybe_committed_records) {
+  begin();
+  test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = partition().id().topic.value, .leader = -1},
+               0);
+  test_->publish();
+  const std::string file = "/t-0/00000000000000000002.maybe-committed";
+  ASSERT_TRUE(disk_->replace_file(from_ + file, {}).has_value());
+  restart_after_kill();
+  const auto id = test_->image.topics.by_name("t")->id;
+  const store::Partition& replica = *test_->broker->partitions().hosted({id, 0});
+  ASSERT_EQ(replica.high_watermark(), 0);
+  ASSERT_EQ(move("t", to_), ErrorCode::NONE);
+  for (int i = 0; i < 100 && replica.directory() == from_; ++i) test_->pass(std::chrono::seconds(10));
+  EXPECT_TRUE(disk_->exists(to_ + file));
+}
+
 }  // namespace directory_moves_test
 }  // namespace castellan::broker

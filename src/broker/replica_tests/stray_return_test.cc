@@ -35,6 +35,25 @@ TEST_F(StrayReturn, the_stray_returns_if_the_leader_ends_before_it_has_sent_reco
   EXPECT_EQ(log_end(), 1);
 }
 
+TEST_F(StrayReturn, its_records_are_kept_as_committed_after_it_has_led_below_the_minimum_isr) {
+  make_stray();
+  TestBroker::must(disk_->remove("/data/replication-offset-checkpoint"));
+  start_with_leader(no_leader, {});
+  test_->apply(
+      wire::ConfigRecord{.resource_type = 2, .resource_name = "t", .name = "min.insync.replicas", .value = "2"}, 0);
+  test_->publish();
+  elect(1);
+  ASSERT_TRUE(replica().leads());
+  ASSERT_EQ(replica().high_watermark(), 0);
+  ASSERT_FALSE(disk_->exists("/data/t-0/castellan.records-lost"));
+
+  test_.reset();
+  start_with_leader(2, {2});
+  log::Log& log = *test_->broker->partitions().hosted({TopicId{topic_}, 0})->log();
+  ASSERT_TRUE(log.truncate_to(0).value());
+  EXPECT_EQ(log.folder().take_kept_files().size(), 1U);
+}
+
 TEST_F(StrayReturn, it_does_not_return_to_a_running_replica_that_could_lead_without_a_comparison) {
   make_stray();
   start_with_leader(2, {2});

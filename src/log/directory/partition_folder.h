@@ -17,8 +17,6 @@ namespace castellan::log {
 inline constexpr std::string_view incomplete_copy_mark = "castellan.incomplete-copy";
 // The folder may have records of leader epochs that the quorum has lost, and gives out again.
 inline constexpr std::string_view lost_history_mark = "castellan.lost-history";
-// The replica has lost records, or was a stray, and has not been in the ISR since.
-inline constexpr std::string_view lost_records_mark = "castellan.records-lost";
 
 bool has_entry(std::span<const io::DirectoryEntry> listing, std::string_view name);
 

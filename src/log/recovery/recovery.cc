@@ -177,7 +177,7 @@ Result<void> Recovery::finish() {
   const SegmentSet& segments = log_.segments;
   const int64_t end = segments.end_offset();
   log_.high_watermark = std::clamp(options_.high_watermark, segments.start_offset(), end);
-  if (!options_.is_reopened) log_.inherited_end = end;
+  log_.inherited_end = options_.is_reopened ? std::min(options_.inherited_end, end) : end;
   TRY_VOID(load_producers());
   log_.producers.expire(options_.now.milliseconds, log_.config.producer_id_expiration_ms);
   log_.producers.on_high_watermark(log_.high_watermark);

@@ -112,7 +112,7 @@ Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
   const std::string from = partition.directory();
   const std::string folder = move.log->folder().directory();
   move.log->set_config(partition.log()->config());
-  move.log->set_high_watermark(partition.high_watermark());
+  TRY_VOID(move.log->take_commit_state(*partition.log()));
   TRY_VOID(move.log->advance_log_start(partition.log()->log_start_offset()));
   // From here on the move cannot be ended by what the partition's listeners do.
   auto finished = moves_.extract(move.id);

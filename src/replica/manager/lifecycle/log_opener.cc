@@ -65,6 +65,8 @@ void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDi
   else if (partition.log()->lost_end() > 0) store_lost_end(context_, partition);
   else if (lacks_synced || partition.replica().is_incomplete())
     mark_folder(context_, partition, Replica::Folder::shortened);
+  // Such a folder can be a stray or a restored copy, whose high watermark is lost.
+  if (partition.replica().folder() == Replica::Folder::shortened) partition.log()->distrust_stored_high_watermark();
   partitions_.collect_removals(partition);
   partitions_.note_damage(partition);
   partitions_.lower_checkpoints(partition);

@@ -13,7 +13,7 @@ namespace castellan::store {
 
 namespace {
 
-using log::lost_records_mark;
+constexpr std::string_view lost_records_mark = "castellan.records-lost";
 constexpr std::string_view unconfirmed_mark = "castellan.archive-unchecked";
 
 Result<void> create_or_remove_mark(io::FileSystem& files, const std::string& path, bool is_marked) {
