@@ -111,6 +111,7 @@ class Log {
   void set_high_watermark(int64_t offset);
   // A truncation treats the offsets below as committed, also above the high watermark (log/maybe_committed.h).
   int64_t maybe_committed_end() const { return parts_.maybe_committed_end.offset(); }
+  bool has_unwritten_maybe_committed_end() const { return !parts_.maybe_committed_end.is_written(); }
   // Raises that offset to the end of what earlier processes wrote, because the stored high watermark may be lost.
   void distrust_stored_high_watermark();
   // Takes over what `original`, which has the same records, knows about their commit. After an error this log must not replace it.
@@ -161,6 +162,8 @@ class Log {
   // a side file. On a full disk the log can then end before `offset` (log/truncation.h).
   Result<bool> truncate_to(int64_t offset, WallTime now = {});
   TruncationCost truncation_cost(int64_t offset) const;
+  // Only a truncation with Keep::until_removed ends before `offset` for lack of space.
+  Keep what_to_keep_from(int64_t offset) const;
   // Empties the log; it goes on at `offset`.
   Result<void> truncate_fully_and_start_at(int64_t offset);
   // Skips the offsets up to `known_end`, whose records are lost.
@@ -199,7 +202,6 @@ class Log {
   Result<AppendResult> append_batches(BytesView bytes, WallTime now);
   // The batch that this one repeats, from what is known and, after a start, from the log's end (log/producers/producer_history.cc).
   Result<std::optional<BatchMetadata>> find_duplicate(const record::BatchView& batch);
-  Keep what_to_keep_from(int64_t offset) const;
   Result<void> truncate_files(int64_t offset, Keep keep, WallTime now);
   Result<void> run_flush(FlushTask task);
 
@@ -230,8 +232,10 @@ Result<std::optional<TimestampOffset>> offset_for_timestamp(Log& log, int64_t ti
 Result<std::optional<TimestampOffset>> offset_of_max_timestamp(Log& log);
 
 // --- log_flush.cc
-// A sealed segment, or a truncation, is not synced yet.
-inline bool needs_background_flush(const Log& log) { return log.recovery_point() < log.segments().active_offset() || log.has_unsynced_change(); }
+// A sealed segment, or a truncation, is not synced yet. Or the disk has refused the file of log/maybe_committed.h.
+inline bool needs_background_flush(const Log& log) {
+  return log.recovery_point() < log.segments().active_offset() || log.has_unsynced_change() || log.has_unwritten_maybe_committed_end();
+}
 // The next piece of the active segment that appends have filled, each once; without a file when there is none.
 FetchData take_filled_piece(Log& log);
 

@@ -20,6 +20,7 @@ class MaybeCommittedEnd {
 
   // Returns 0 if there are no such records.
   int64_t offset() const { return offset_; }
+  bool is_written() const { return is_written_; }
   // Takes the offset from the folder's entries.
   void load(std::span<const io::DirectoryEntry> entries);
   // Changes the offset and the file. An offset of 0 removes the file. A failure is a warning.

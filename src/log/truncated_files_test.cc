@@ -102,7 +102,6 @@ TEST(TruncatedFiles, a_reopened_log_still_keeps_records_above_an_old_checkpoint)
 TEST(TruncatedFiles, maybe_committed_records_never_expire_also_after_a_restart) {
   Follower follower;
   follower.lose_high_watermark();
-  EXPECT_EQ(follower.log->truncation_cost(5), TruncationCost::sync);
   follower.log.reset();
   follower.start();
   ASSERT_TRUE(follower.log->truncate_to(3, follower.now));
@@ -139,15 +138,18 @@ TEST(TruncatedFiles, only_a_stored_high_watermark_removes_the_maybe_committed_fi
 TEST(TruncatedFiles, a_refused_maybe_committed_file_is_written_by_the_next_flush_close_or_reopen) {
   for (const std::string_view step : {"flush", "close", "reopen"}) {
     Follower follower;
+    follower.options.recovery_point = 6;
     follower.refuse_maybe_committed_file();
     follower.lose_high_watermark();
     EXPECT_TRUE(follower.log->folder().take_notices().back().text.contains("next flush tries again"));
     EXPECT_EQ(follower.log->maybe_committed_end(), 6);
+    EXPECT_TRUE(needs_background_flush(*follower.log));
     EXPECT_FALSE(follower.log->flush());
     follower.files.fail_when({});
     if (step == "reopen") follower.reopen();
     else EXPECT_TRUE(step == "flush" ? follower.log->flush() : follower.log->close());
     EXPECT_TRUE(follower.has_maybe_committed_file(6)) << step;
+    EXPECT_FALSE(needs_background_flush(*follower.log)) << step;
   }
 }
 

@@ -372,6 +372,12 @@ TEST_F(DirectoryMoves, the_copy_keeps_the_end_of_maybe_committed_records) {
   const auto id = test_->image.topics.by_name("t")->id;
   const store::Partition& replica = *test_->broker->partitions().hosted({id, 0});
   ASSERT_EQ(replica.high_watermark(), 0);
+  disk_->fail_when(
+      [&](auto, const std::string& path) { return path == to_ + file ? std::optional(ENOSPC) : std::nullopt; });
+  move("t", to_);
+  test_->pass(std::chrono::seconds(10));
+  ASSERT_EQ(replica.directory(), from_);
+  disk_->fail_when(nullptr);
   ASSERT_EQ(move("t", to_), ErrorCode::NONE);
   for (int i = 0; i < 100 && replica.directory() == from_; ++i) test_->pass(std::chrono::seconds(10));
   EXPECT_TRUE(disk_->exists(to_ + file));

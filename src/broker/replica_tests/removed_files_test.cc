@@ -82,6 +82,36 @@ TEST(RemovedFiles, a_leader_that_finds_its_end_lost_in_a_planned_reopening_resig
   for (const int32_t broker : {1, 2}) EXPECT_EQ(cluster.values(broker, "t"), cluster.sent);
 }
 
+TEST(RemovedFiles, an_electable_replica_resigns_if_a_full_disk_renames_a_segment_with_maybe_committed_records) {
+  for (const bool is_in_isr : {true, false}) {
+    SCOPED_TRACE(is_in_isr ? "ISR" : "ELR");
+    Running cluster({1, 2, 3});
+    ASSERT_EQ(cluster.produce(1, "t", "6"), ErrorCode::NONE);
+    cluster.run_for(std::chrono::seconds(1));
+    cluster.cut_off(2);
+    ASSERT_EQ(cluster.produce(1, "t", "uncommitted", 1), ErrorCode::NONE);
+    cluster.run_for(std::chrono::seconds(1));
+    cluster.cut_off(1);
+    io::MemoryFileSystem& disk = cluster.disk(3);
+    cluster.restart(3,
+                    [&] { TestBroker::must(disk.replace_file("/data/t-0/00000000000000000008.maybe-committed", {})); });
+    if (!is_in_isr) cluster.elect("t", 1, {1}, {3});
+    cluster.run_for(std::chrono::milliseconds(100));
+    store::Partition& replica = cluster.partition(3, "t");
+    ASSERT_EQ(replica.log()->maybe_committed_end(), 8);
+    ASSERT_LE(replica.high_watermark(), 7);
+
+    disk.fail_when([](auto operation, const std::string& path) {
+      const bool is_copy = operation != io::MemoryFileSystem::Operation::rename && path.ends_with(".truncated");
+      return is_copy ? std::optional(ENOSPC) : std::nullopt;
+    });
+    TestBroker::must(cluster.at(3).partitions().reopener().truncate(replica, 7));
+    cluster.run_for(std::chrono::milliseconds(100));
+    ASSERT_EQ(replica.log()->log_end_offset(), 6);
+    EXPECT_TRUE(replica.replica().has_resigned());
+  }
+}
+
 TEST(RemovedFiles, a_directory_without_its_meta_properties_goes_offline) {
   Running cluster({1});
   cluster.may_end = true;

@@ -224,12 +224,14 @@ Result<void> Fetcher::truncate(Partition& partition, int64_t offset) {
         ".truncated files of {}. castellan resend reads them, and produces them again",
         partition.name(), offset, committed_end - 1, leader_, partition.log()->folder().directory());
     metrics_.committed_truncations.add();
-  } else if (const int64_t end = partition.log()->maybe_committed_end(); offset < end) {
+  }
+  const int64_t first = std::max(offset, partition.log()->high_watermark());
+  if (const int64_t end = partition.log()->maybe_committed_end(); first < end) {
     // This raises no critical alert, because these are often the uncommitted records of a power failure.
     logging::server.warn(
         "{}: offsets {} to {} may have been committed here and are not in the log of leader {}. They are kept in the "
         ".truncated files of {}: see doc/operations/runbooks/truncated-records.md",
-        partition.name(), offset, end - 1, leader_, partition.log()->folder().directory());
+        partition.name(), first, end - 1, leader_, partition.log()->folder().directory());
   }
   return partitions_.reopener().truncate(partition, offset);
 }

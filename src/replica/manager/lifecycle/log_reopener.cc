@@ -109,8 +109,9 @@ Result<void> LogReopener::truncate(Partition& partition, int64_t offset) {
     if (truncated || !io::is_delayed(truncated.error())) return truncated;
   }
   // On a full disk, a truncation of committed records can end before `offset`.
-  const bool is_counted_on =
-      offset < log.high_watermark() && image::contains(partition.metadata().isr(), context_.node_id);
+  const bool is_electable = image::contains(partition.metadata().isr(), context_.node_id) ||
+                            image::contains(partition.metadata().elr(), context_.node_id);
+  const bool is_counted_on = is_electable && log.what_to_keep_from(offset) == log::Keep::until_removed;
   const auto step = [offset, now](Reopening& reopening) {
     const auto truncated = truncate_on_worker(reopening, offset, now);
     if (!truncated && !reopening.cancelled) fail_step(reopening, truncated.error());
