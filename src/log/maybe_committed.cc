@@ -3,13 +3,12 @@
 
 #include "log/maybe_committed.h"
 
+#include "log/directory/partition_folder.h"
 #include "log/segment.h"
 
 namespace castellan::log {
 
 namespace {
-
-constexpr std::string_view maybe_committed_suffix = ".maybe-committed";
 
 // Returns the highest offset that a file names, or 0.
 int64_t find_stored_end(std::span<const io::DirectoryEntry> entries) {

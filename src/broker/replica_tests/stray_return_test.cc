@@ -9,6 +9,7 @@ namespace castellan::broker {
 namespace stray_return_test {
 
 using stray_tests::no_leader;
+using Operation = io::MemoryFileSystem::Operation;
 
 class StrayReturn : public stray_tests::StrayFixture {
  protected:
@@ -25,6 +26,27 @@ class StrayReturn : public stray_tests::StrayFixture {
     EXPECT_TRUE(disk_->exists(older_stray_));
     EXPECT_TRUE(reports_stray());
   }
+  void return_and_lead_below_minimum_isr() {
+    make_stray();
+    TestBroker::must(disk_->remove("/data/replication-offset-checkpoint"));
+    start_with_leader(no_leader, {});
+    test_->apply(
+        wire::ConfigRecord{.resource_type = 2, .resource_name = "t", .name = "min.insync.replicas", .value = "2"}, 0);
+    test_->publish();
+    elect(1);
+    ASSERT_TRUE(replica().leads());
+    ASSERT_EQ(replica().high_watermark(), 0);
+  }
+  void expect_committed_truncation_after_restart() {
+    test_.reset();
+    disk_->fail_when({});
+    start_with_leader(2, {2});
+    log::Log& log = *test_->broker->partitions().hosted({TopicId{topic_}, 0})->log();
+    ASSERT_TRUE(log.truncate_to(0).value());
+    EXPECT_EQ(log.folder().take_kept_files().size(), 1U);
+  }
+
+  const std::string loss_mark_ = "/data/t-0/castellan.records-lost";
 };
 
 TEST_F(StrayReturn, the_stray_returns_if_the_leader_ends_before_it_has_sent_records) {
@@ -36,22 +58,27 @@ TEST_F(StrayReturn, the_stray_returns_if_the_leader_ends_before_it_has_sent_reco
 }
 
 TEST_F(StrayReturn, its_records_are_kept_as_committed_after_it_has_led_below_the_minimum_isr) {
-  make_stray();
-  TestBroker::must(disk_->remove("/data/replication-offset-checkpoint"));
-  start_with_leader(no_leader, {});
-  test_->apply(
-      wire::ConfigRecord{.resource_type = 2, .resource_name = "t", .name = "min.insync.replicas", .value = "2"}, 0);
-  test_->publish();
-  elect(1);
-  ASSERT_TRUE(replica().leads());
-  ASSERT_EQ(replica().high_watermark(), 0);
-  ASSERT_FALSE(disk_->exists("/data/t-0/castellan.records-lost"));
+  return_and_lead_below_minimum_isr();
+  EXPECT_FALSE(disk_->exists(loss_mark_));
+  expect_committed_truncation_after_restart();
+}
 
-  test_.reset();
-  start_with_leader(2, {2});
-  log::Log& log = *test_->broker->partitions().hosted({TopicId{topic_}, 0})->log();
-  ASSERT_TRUE(log.truncate_to(0).value());
-  EXPECT_EQ(log.folder().take_kept_files().size(), 1U);
+TEST_F(StrayReturn, its_records_are_kept_as_committed_if_the_disk_refuses_to_create_the_maybe_committed_file) {
+  fail_operation(Operation::open, ".maybe-committed");
+  return_and_lead_below_minimum_isr();
+  EXPECT_FALSE(disk_->exists(loss_mark_));
+  expect_committed_truncation_after_restart();
+}
+
+TEST_F(StrayReturn, its_loss_mark_stays_if_the_disk_also_refuses_the_rename) {
+  disk_->fail_when([](Operation operation, const std::string& path) {
+    const bool is_refused =
+        path.ends_with(".maybe-committed") || (operation == Operation::rename && path.ends_with(".records-lost"));
+    return is_refused ? std::optional(ENOSPC) : std::nullopt;
+  });
+  return_and_lead_below_minimum_isr();
+  EXPECT_TRUE(disk_->exists(loss_mark_));
+  expect_committed_truncation_after_restart();
 }
 
 TEST_F(StrayReturn, it_does_not_return_to_a_running_replica_that_could_lead_without_a_comparison) {

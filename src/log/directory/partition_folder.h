@@ -17,6 +17,8 @@ namespace castellan::log {
 inline constexpr std::string_view incomplete_copy_mark = "castellan.incomplete-copy";
 // The folder may have records of leader epochs that the quorum has lost, and gives out again.
 inline constexpr std::string_view lost_history_mark = "castellan.lost-history";
+// See log/maybe_committed.h.
+inline constexpr std::string_view maybe_committed_suffix = ".maybe-committed";
 
 bool has_entry(std::span<const io::DirectoryEntry> listing, std::string_view name);
 

@@ -6,6 +6,7 @@
 #include "common/base/parse_number.h"
 #include "common/logging/logger.h"
 #include "log/directory/partition_folder.h"
+#include "log/segment.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions/partition.h"
 
@@ -22,14 +23,29 @@ Result<void> create_or_remove_mark(io::FileSystem& files, const std::string& pat
   return {};
 }
 
-void set_folder_mark(Context& context, Partition& partition, std::string_view name, bool is_marked) {
+// Starts a sync of the folder, or logs why its mark did not change.
+void finish_mark_change(Context& context, Partition& partition, const Result<void>& changed) {
+  if (!changed) return logging::server.warn("{}", changed.error().message);
   io::FileSystem& files = context.files;
   const std::string folder = partition.log()->folder().directory();
-  if (const auto changed = create_or_remove_mark(files, io::join(folder, name), is_marked); !changed)
-    return logging::server.warn("{}", changed.error().message);
   context.workers_for(folder, DiskWork::background_sync).run([&files, folder, lease = partition.lease_folder()] {
     if (const auto synced = files.sync_directory(folder); !synced) logging::server.warn("{}", synced.error().message);
   });
+}
+
+void set_folder_mark(Context& context, Partition& partition, std::string_view name, bool is_marked) {
+  const std::string path = partition.log()->folder().path(name);
+  finish_mark_change(context, partition, create_or_remove_mark(context.files, path, is_marked));
+}
+
+// Ends the mark of lost records. That mark also tells the next start to distrust the stored high watermark, so it
+// becomes the log's .maybe-committed file. The disk may have refused that file, or may not have synced it yet. A rename
+// is atomic, and needs no inode and no file descriptor.
+Result<void> end_lost_records_mark(io::FileSystem& files, const log::Log& log) {
+  const std::string mark = log.folder().path(lost_records_mark);
+  if (log.maybe_committed_end() == 0) return files.remove(mark);
+  const std::string name = log::segment_file_name(log.maybe_committed_end(), log::maybe_committed_suffix);
+  return files.rename(mark, log.folder().path(name));
 }
 
 // After a restart, a tiered replica on a new disk would otherwise look like one of a partition without records.
@@ -92,9 +108,11 @@ void mark_folder(Context& context, Partition& partition, Replica::Folder state) 
 
 void mark_in_sync(Context& context, Partition& partition) {
   if (partition.replica().folder() == Replica::Folder::present) return;
-  for (const std::string_view name : {lost_records_mark, unconfirmed_mark}) {
-    if (context.files.exists(partition.log()->folder().path(name))) set_folder_mark(context, partition, name, false);
-  }
+  const log::Log& log = *partition.log();
+  if (context.files.exists(log.folder().path(lost_records_mark)))
+    finish_mark_change(context, partition, end_lost_records_mark(context.files, log));
+  if (context.files.exists(log.folder().path(unconfirmed_mark)))
+    set_folder_mark(context, partition, unconfirmed_mark, false);
   partition.set_lost_end(0);
   partition.step(Replica::InSync{});
 }
