@@ -5,13 +5,11 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/testing/test_broker.h"
+#include "broker/testing/test_moves.h"
 #include "broker/testing/test_requests.h"
 #include "log/directory/partition_folder.h"
 #include "log/directory/partition_metadata.h"
 #include "log/segment.h"
-#include "protocol/wire/messages/alter_replica_log_dirs_request.h"
-#include "protocol/wire/messages/alter_replica_log_dirs_response.h"
 #include "protocol/wire/messages/describe_log_dirs_request.h"
 #include "protocol/wire/messages/describe_log_dirs_response.h"
 #include "replica/manager/replica_manager.h"
@@ -19,55 +17,9 @@
 namespace castellan::broker {
 namespace directory_moves_test {
 
-using Values = std::vector<std::string>;
+using move_tests::Values;
 
-class DirectoryMoves : public testing::Test {
- protected:
-  void begin(config::ConfigMap of_topic = {}) {
-    for (const auto& [path, number] : {std::pair("/one", 1), std::pair("/two", 2)}) {
-      ASSERT_TRUE(disk_->make_directories(path).has_value());
-      const log::MetaProperties properties{.version = 1,
-                                           .cluster_id = "cluster",
-                                           .node_id = 1,
-                                           .directory_id = Uuid{static_cast<uint64_t>(number), 0x8000000000000007}};
-      ASSERT_TRUE(log::write_meta_properties(*disk_, path, properties, {}).has_value());
-    }
-    test_ = std::make_unique<TestBroker>(settings_, disk_);
-    test_->start();
-    test_->create_topic("t", 1, std::move(of_topic));
-    put("a"), put("b");
-    from_ = partition().directory();
-    to_ = from_ == "/one" ? "/two" : "/one";
-  }
-  store::Partition& partition() { return *test_->broker->partitions().find("t", 0).partition; }
-  void put(std::string_view value) {
-    record::BatchBuilder builder({});
-    builder.append(test_->clock.wall().milliseconds, as_bytes("key"), as_bytes(value));
-    ASSERT_EQ(error_of(test_->call<wire::ProduceResponse>(produce("t", 0, builder.finish()), 9)), ErrorCode::NONE);
-  }
-  void restart_after_kill() {
-    const auto metadata = test_->image;
-    test_ = std::make_unique<TestBroker>(settings_, disk_);
-    test_->image = metadata;
-    test_->start();
-  }
-  void wait_until_moved() {
-    for (int i = 0; i < 100 && partition().directory() == from_; ++i) test_->pass(std::chrono::seconds(10));
-    ASSERT_EQ(partition().directory(), to_);
-  }
-  Values values() { return values_of(test_->call<wire::FetchResponse>(fetch("t", 0, 0, 0), 12)); }
-  ErrorCode move(const std::string& topic, const std::string& directory) {
-    wire::AlterReplicaLogDirsRequest request;
-    request.dirs.push_back({.path = directory, .topics = {{.name = topic, .partitions = {0}}}});
-    const auto response = test_->call<wire::AlterReplicaLogDirsResponse>(request, 2);
-    return static_cast<ErrorCode>(response.results.at(0).partitions.at(0).error_code);
-  }
-
-  std::shared_ptr<io::MemoryFileSystem> disk_ = std::make_shared<io::MemoryFileSystem>();
-  config::ConfigMap settings_ = {{"log.dirs", "/one,/two"}, {"log.segment.delete.delay.ms", "0"}};
-  std::unique_ptr<TestBroker> test_;
-  std::string from_, to_;
-};
+class DirectoryMoves : public move_tests::MoveFixture {};
 
 TEST_F(DirectoryMoves, take_an_unmounted_target_offline_and_do_not_create_it_again) {
   begin();
@@ -359,28 +311,6 @@ TEST_F(DirectoryMoves, the_copy_keeps_the_mark_of_a_lost_history) {
   const store::Partition& replica = *test_->broker->partitions().hosted({id, 0});
   for (int i = 0; i < 100 && replica.directory() == from_; ++i) test_->pass(std::chrono::seconds(10));
   EXPECT_TRUE(disk_->exists(io::join(to_ + "/t-0", log::lost_history_mark)));
-}
-
-TEST_F(DirectoryMoves, the_copy_keeps_the_end_of_maybe_committed_records) {
-  begin();
-  test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = partition().id().topic.value, .leader = -1},
-               0);
-  test_->publish();
-  const std::string file = "/t-0/00000000000000000002.maybe-committed";
-  ASSERT_TRUE(disk_->replace_file(from_ + file, {}).has_value());
-  restart_after_kill();
-  const auto id = test_->image.topics.by_name("t")->id;
-  const store::Partition& replica = *test_->broker->partitions().hosted({id, 0});
-  ASSERT_EQ(replica.high_watermark(), 0);
-  disk_->fail_when(
-      [&](auto, const std::string& path) { return path == to_ + file ? std::optional(ENOSPC) : std::nullopt; });
-  move("t", to_);
-  test_->pass(std::chrono::seconds(10));
-  ASSERT_EQ(replica.directory(), from_);
-  disk_->fail_when(nullptr);
-  ASSERT_EQ(move("t", to_), ErrorCode::NONE);
-  for (int i = 0; i < 100 && replica.directory() == from_; ++i) test_->pass(std::chrono::seconds(10));
-  EXPECT_TRUE(disk_->exists(to_ + file));
 }
 
 }  // namespace directory_moves_test

@@ -17,6 +17,11 @@ namespace {
 
 constexpr int max_slices_per_turn = 8;
 
+bool lacks_maybe_committed_file(const log::Log& copy, const log::Log& original) {
+  return copy.has_unwritten_maybe_committed_end() ||
+         copy.maybe_committed_end() < std::min(original.maybe_committed_end(), copy.log_end_offset());
+}
+
 }  // namespace
 
 void DirectoryMoves::run_flush(Move& move, log::FlushTask task, Continuation done) {
@@ -96,7 +101,9 @@ Result<void> DirectoryMoves::swap_when_ready(Partition& partition, Move& move) {
   // Deferred writes of the copy would not even survive the end of this process.
   const bool is_written =
       move.log->recovery_point() >= move.log->log_end_offset() || !partitions_.directories().is_behind(move.directory);
-  if (is_written && move.log->recovery_point() >= original.recovery_point()) return swap(partition, move);
+  // The next flush syncs the copy's .maybe-committed file.
+  if (lacks_maybe_committed_file(*move.log, original)) TRY_VOID(move.log->take_commit_state(original));
+  else if (is_written && move.log->recovery_point() >= original.recovery_point()) return swap(partition, move);
   // With flush.messages the original would be ahead again after each flush of the copy.
   Flusher::hold(partition);
   run_flush(move, move.log->begin_flush(),

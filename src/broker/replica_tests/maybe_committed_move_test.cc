@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A move between log directories takes the .maybe-committed file along.
+
+#include "broker/testing/test_moves.h"
+
+namespace castellan::broker {
+namespace maybe_committed_move_test {
+
+// The replica has no leader, and its high watermark is lost.
+class MovesOfMaybeCommittedRecords : public move_tests::MoveFixture {
+ protected:
+  void SetUp() override {
+    begin();
+    const TopicId topic = partition().id().topic;
+    test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic.value, .leader = -1}, 0);
+    test_->publish();
+    ASSERT_TRUE(disk_->replace_file(from_ + file_, {}).has_value());
+    restart_after_kill();
+    replica_ = test_->broker->partitions().hosted({topic, 0});
+    ASSERT_EQ(replica_->high_watermark(), 0);
+  }
+  void finish_move() {
+    ASSERT_EQ(move("t", to_), ErrorCode::NONE);
+    for (int i = 0; i < 100 && replica_->directory() == from_; ++i) test_->pass(std::chrono::seconds(10));
+    ASSERT_EQ(replica_->directory(), to_);
+  }
+
+  const std::string file_ = "/t-0/00000000000000000002.maybe-committed";
+  const store::Partition* replica_ = nullptr;
+};
+
+TEST_F(MovesOfMaybeCommittedRecords, fail_until_the_copy_can_have_the_file) {
+  disk_->fail_when(
+      [&](auto, const std::string& path) { return path == to_ + file_ ? std::optional(ENOSPC) : std::nullopt; });
+  move("t", to_);
+  test_->pass(std::chrono::seconds(10));
+  ASSERT_EQ(replica_->directory(), from_);
+  disk_->fail_when(nullptr);
+  finish_move();
+  EXPECT_TRUE(disk_->exists(to_ + file_));
+}
+
+TEST_F(MovesOfMaybeCommittedRecords, sync_the_file_before_the_original_is_gone) {
+  using Operation = io::MemoryFileSystem::Operation;
+  bool is_original_gone = false;
+  disk_->fail_when([&](Operation operation, const std::string& path) {
+    is_original_gone |= operation == Operation::rename && path == from_ + "/t-0";
+    const bool is_too_late = is_original_gone && operation == Operation::sync_directory && path == to_ + "/t-0";
+    return is_too_late ? std::optional(ENOSPC) : std::nullopt;
+  });
+  finish_move();
+  disk_->fail_when(nullptr);
+  disk_->crash();
+  ASSERT_FALSE(disk_->exists(from_ + "/t-0"));
+  EXPECT_TRUE(disk_->exists(to_ + file_));
+}
+
+}  // namespace maybe_committed_move_test
+}  // namespace castellan::broker
