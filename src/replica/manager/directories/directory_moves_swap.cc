@@ -61,13 +61,17 @@ Result<void> DirectoryMoves::close_copy(Partition& partition, Move& move) {
   return {};
 }
 
-// What DeleteRecords has taken is still in the copy's files.
+// Stores the log start, because what DeleteRecords has taken is still in the copy's files. Stores the high watermark,
+// because a truncation after a crash would otherwise take all records for uncommitted ones. That entry cannot become
+// too high: a truncation of committed records ends the move.
 Result<void> DirectoryMoves::store_checkpoints(Partition& partition, Move& move) {
   move.stored_log_start = partition.log()->log_start_offset();
-  partitions_.directories().by_path(move.directory)->state->log_starts[move.name] = move.stored_log_start;
+  log::LogDirectory& state = *partitions_.directories().by_path(move.directory)->state;
+  state.log_starts[move.name] = move.stored_log_start;
+  state.high_watermarks[move.name] = partition.log()->high_watermark();
   const Step next = move.stage == Move::Stage::closed ? &DirectoryMoves::rename_copy : &DirectoryMoves::swap_when_ready;
-  partitions_.logs().checkpoints().store(move.directory, Checkpoints::log_starts | Checkpoints::purge,
-                                         then(move, next));
+  partitions_.logs().checkpoints().store(
+      move.directory, Checkpoints::log_starts | Checkpoints::high_watermarks | Checkpoints::purge, then(move, next));
   return {};
 }
 

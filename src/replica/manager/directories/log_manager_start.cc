@@ -106,7 +106,7 @@ void LogManager::carry_entries_over(const Partition& partition, Directory& direc
     const State& from = *other->state;
     // A second copy that was set aside has no entries any more.
     if (!to.made(id.topic, id.index) && !from.needs_purge(name)) {
-      // After a crash this may be the broker's own move, which has stored the log start and nothing else.
+      // After a crash this may be the broker's own move, which has stored only the log start and the high watermark.
       // Apache Kafka moves the entries with the folder, and does not update the journal.
       const bool was_closed_there = from.clean_shutdown() && from.recovery_points.contains(name);
       for (const auto file : {&State::log_starts, &State::recovery_points, &State::high_watermarks, &State::cleaned}) {

@@ -1,12 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A move between log directories takes the .maybe-committed file along.
+// A move between log directories takes the stored high watermark and the .maybe-committed file along.
 
 #include "broker/testing/test_moves.h"
 
 namespace castellan::broker {
-namespace maybe_committed_move_test {
+namespace move_commit_state_test {
+
+class MovesOfCommittedRecords : public move_tests::MoveFixture {};
+
+TEST_F(MovesOfCommittedRecords, keep_the_high_watermark_through_a_power_failure_before_the_next_checkpoint) {
+  settings_["replica.high.watermark.checkpoint.interval.ms"] = "1000000000";
+  begin();
+  ASSERT_EQ(move("t", to_), ErrorCode::NONE);
+  ASSERT_EQ(partition().directory(), to_);
+  // An only replica that leads would commit its records again.
+  const TopicId topic = partition().id().topic;
+  test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic.value, .leader = -1}, 0);
+  test_->publish();
+  disk_->crash();
+  restart_after_kill();
+  EXPECT_EQ(test_->broker->partitions().hosted({topic, 0})->high_watermark(), 2);
+}
 
 // The replica has no leader, and its high watermark is lost.
 class MovesOfMaybeCommittedRecords : public move_tests::MoveFixture {
@@ -57,5 +73,5 @@ TEST_F(MovesOfMaybeCommittedRecords, sync_the_file_before_the_original_is_gone) 
   EXPECT_TRUE(disk_->exists(to_ + file_));
 }
 
-}  // namespace maybe_committed_move_test
+}  // namespace move_commit_state_test
 }  // namespace castellan::broker
