@@ -4,9 +4,12 @@
 // A move between log directories takes the stored high watermark and the .maybe-committed file along.
 
 #include "broker/testing/test_moves.h"
+#include "replica/manager/directories/directory_moves.h"
 
 namespace castellan::broker {
 namespace move_commit_state_test {
+
+using Operation = io::MemoryFileSystem::Operation;
 
 class MovesOfCommittedRecords : public move_tests::MoveFixture {};
 
@@ -22,6 +25,20 @@ TEST_F(MovesOfCommittedRecords, keep_the_high_watermark_through_a_power_failure_
   disk_->crash();
   restart_after_kill();
   EXPECT_EQ(test_->broker->partitions().hosted({topic, 0})->high_watermark(), 2);
+}
+
+TEST_F(MovesOfCommittedRecords, leave_no_high_watermark_in_the_target_if_they_fail) {
+  begin();
+  // The copy is renamed after the checkpoints are stored.
+  disk_->fail_when([](Operation operation, const std::string& path) {
+    return operation == Operation::rename && path.ends_with("-future") ? std::optional(ENOSPC) : std::nullopt;
+  });
+  ASSERT_EQ(move("t", to_), ErrorCode::NONE);
+  ASSERT_TRUE(test_->broker->moves().all().empty());
+  ASSERT_EQ(partition().directory(), from_);
+  const std::string checkpoint = io::join(to_, log::high_watermark_name);
+  ASSERT_TRUE(disk_->exists(checkpoint));
+  EXPECT_TRUE(log::read_checkpoint(*disk_, checkpoint).value().empty());
 }
 
 // The replica has no leader, and its high watermark is lost.
@@ -59,7 +76,6 @@ TEST_F(MovesOfMaybeCommittedRecords, fail_until_the_copy_can_have_the_file) {
 }
 
 TEST_F(MovesOfMaybeCommittedRecords, sync_the_file_before_the_original_is_gone) {
-  using Operation = io::MemoryFileSystem::Operation;
   bool is_original_gone = false;
   disk_->fail_when([&](Operation operation, const std::string& path) {
     is_original_gone |= operation == Operation::rename && path == from_ + "/t-0";

@@ -231,7 +231,11 @@ void DirectoryMoves::end(const TopicIdPartition& id) {
   Move& move = *ended.mapped();
   undo_rename(move);
   partitions_.logs().file_remover().remove_later(move.directory, {move.future_folder}, {});
-  if (auto* to = partitions_.directories().by_path(move.directory); to->online()) to->state->forget(move.name);
+  auto* to = partitions_.directories().by_path(move.directory);
+  if (!to->online()) return;
+  to->state->forget(move.name);
+  // After a crash, a folder that an operator moves there would get the copy's high watermark.
+  if (to->state->needs_purge(move.name)) partitions_.logs().checkpoints().store(to->path, Checkpoints::purge);
 }
 
 // The next process begins them again. Apache Kafka would not start with two folders of one name.

@@ -62,8 +62,8 @@ Result<void> DirectoryMoves::close_copy(Partition& partition, Move& move) {
 }
 
 // Stores the log start, because what DeleteRecords has taken is still in the copy's files. Stores the high watermark,
-// because a truncation after a crash would otherwise take all records for uncommitted ones. That entry cannot become
-// too high: a truncation of committed records ends the move.
+// because a truncation after a crash would otherwise take all records for uncommitted ones. If the original loses
+// committed records meanwhile, the move ends, and removes both entries.
 Result<void> DirectoryMoves::store_checkpoints(Partition& partition, Move& move) {
   move.stored_log_start = partition.log()->log_start_offset();
   log::LogDirectory& state = *partitions_.directories().by_path(move.directory)->state;
