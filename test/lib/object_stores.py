@@ -4,9 +4,12 @@
 ports are fixed. They listen on loopback, and their update checks and telemetry are off."""
 
 import json
+import hashlib
+import hmac
 import os
 import re
 import subprocess
+import time
 from pathlib import Path
 
 from lib import conda
@@ -25,17 +28,36 @@ def programs() -> Path:
 
 def request(method: str, target: str, body: str = "") -> str:
     """The response, or an empty text after a failure. curl signs it, so a query must be sorted and have each `=`."""
+    signing = ["--aws-sigv4", f"aws:amz:{REGION}:s3", "--user", f"{KEY_ID}:{SECRET}"]
+    return send(method, target, signing + (["--data-binary", body] if method != "GET" else []))
+
+
+def send(method: str, target: str, options: list[str]) -> str:
     command = [need_program("curl"), "--silent", "--fail", "--max-time", "30", "--include", "--request", method]
-    command += ["--aws-sigv4", f"aws:amz:{REGION}:s3", "--user", f"{KEY_ID}:{SECRET}"]
     command += ["--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "--header", "content-type: text/plain"]
-    command += ["--data-binary", body] if method != "GET" else []
-    done = subprocess.run([*command, f"{URL}/{BUCKET}{target}"], capture_output=True, text=True)
+    done = subprocess.run([*command, *options, f"{URL}/{BUCKET}{target}"], capture_output=True, text=True)
     return "" if done.returncode else done.stdout
+
+
+def sign_listing(query: str) -> list[str]:
+    """Returns curl's options for the signature of a listing. curl 8.14 would sign a %2B in the query as a space."""
+    now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    scope = f"{now[:8]}/{REGION}/s3/aws4_request"
+    headers = f"host:127.0.0.1:{PORT}\nx-amz-content-sha256:UNSIGNED-PAYLOAD\nx-amz-date:{now}\n"
+    names = "host;x-amz-content-sha256;x-amz-date"
+    canonical = f"GET\n/{BUCKET}\n{query}\n{headers}\n{names}\nUNSIGNED-PAYLOAD"
+    text = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"
+    key = f"AWS4{SECRET}".encode()
+    for part in scope.split("/"):
+        key = hmac.digest(key, part.encode(), "sha256")
+    signature = hmac.digest(key, text.encode(), "sha256").hex()
+    authorization = f"AWS4-HMAC-SHA256 Credential={KEY_ID}/{scope}, SignedHeaders={names}, Signature={signature}"
+    return ["--header", f"x-amz-date: {now}", "--header", f"authorization: {authorization}"]
 
 
 def listed_keys(query: str = "list-type=2") -> list[str]:
     """It leaves out the objects that describe the cluster and its topics."""
-    response = request("GET", f"?{query}")
+    response = send("GET", f"?{query}", sign_listing(query))
     assert response, f"the store refuses the listing {query}"
     keys = re.findall(r"<Key>(.*?)</Key>", response)
     return [key for key in keys if not re.search("castellan/(owners|topics)/", key)]

@@ -25,7 +25,11 @@ def program(name: str) -> str:
     if not shutil.which(name) and not folder.exists():
         INTEROP.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=INTEROP) as work:
-            unpack = "apt-get download prometheus && dpkg -x prometheus_*.deb root"
+            # Debian 13 has promtool in a package of its own.
+            unpack = (
+                "apt-get download prometheus $(apt-cache pkgnames promtool) && "
+                'for package in *.deb; do dpkg -x "$package" root || exit; done'
+            )
             result = subprocess.run(unpack, shell=True, cwd=work, capture_output=True, text=True, timeout=300)
             if result.returncode:
                 skip(f"needs Debian's package prometheus: {result.stderr.strip()}")
