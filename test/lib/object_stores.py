@@ -3,9 +3,9 @@
 """MinIO and SeaweedFS from conda-forge, each with one bucket. Start them only inside tiered.only_loopback(): their
 ports are fixed. They listen on loopback, and their update checks and telemetry are off."""
 
-import json
 import hashlib
 import hmac
+import json
 import os
 import re
 import subprocess
@@ -29,7 +29,7 @@ def programs() -> Path:
 def request(method: str, target: str, body: str = "") -> str:
     """The response, or an empty text after a failure. curl signs it, so a query must be sorted and have each `=`."""
     signing = ["--aws-sigv4", f"aws:amz:{REGION}:s3", "--user", f"{KEY_ID}:{SECRET}"]
-    return send(method, target, signing + (["--data-binary", body] if method != "GET" else []))
+    return send(method, target, [*signing, "--data-binary", body])
 
 
 def send(method: str, target: str, options: list[str]) -> str:
