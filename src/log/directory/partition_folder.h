@@ -12,8 +12,9 @@
 
 namespace castellan::log {
 
-// An empty file in the copy of a move between log directories, from before the copy has the partition's name until it
-// has taken over. Such a copy lacks the last records.
+// These are the marks of a folder's state (replica/manager/directories/folder_marks.h).
+inline constexpr std::string_view records_lost_mark = "castellan.records-lost";
+inline constexpr std::string_view archive_unchecked_mark = "castellan.archive-unchecked";
 inline constexpr std::string_view incomplete_copy_mark = "castellan.incomplete-copy";
 // The folder may have records of leader epochs that the quorum has lost, and gives out again.
 inline constexpr std::string_view lost_history_mark = "castellan.lost-history";
