@@ -292,6 +292,10 @@ Parsed CommandLine::parse(std::span<const std::string> given, const io::FileSyst
     }
   }
   if (const auto missing = missing_option(*command, parsed); !missing.empty()) return mistake(missing);
+  if (const std::string_view flag = command->instead_of_positional; !flag.empty()) {
+    if (parsed.given.contains(flag) == parsed.positionals.empty()) return parsed;
+    return mistake(fmt::format("give either {} or {}", command->positional, flag));
+  }
   if (!command->positional.empty() && parsed.positionals.empty()) return mistake(has_own_name() ? fmt::format("argument {} is required", command->positional) : "too few arguments");
   return parsed;
 }

@@ -58,6 +58,7 @@ struct Command {
   // What may be given beside options, one or more times: "DIR". Empty: nothing.
   std::string_view positional = {};
   std::string_view positional_help = {};
+  std::string_view instead_of_positional = {};  // a flag that takes their place: "--all"
 };
 
 struct Parsed {

@@ -29,6 +29,7 @@ struct Manual {
     std::vector<Entry> entries;
     std::string positional = {};
     std::string positional_help = {};
+    bool is_own = false;  // Apache Kafka's script lacks the command
   };
 
   std::string purpose;

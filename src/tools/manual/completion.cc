@@ -84,7 +84,7 @@ std::string offers_of(const Manual& manual, std::span<const std::string> words, 
       offers += offer(entry.name, entry.help);
   }
   for (const Manual::Section& section : manual.sections) {
-    if (before_command) offers += offer(section.command, section.help);
+    if (before_command && !(section.is_own && is_script)) offers += offer(section.command, section.help);
   }
   return offers;
 }

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // kafka-storage.sh: info, format, version-mapping, feature-dependencies, random-uuid. Output forms and exit codes are Kafka's, since scripts read
-// them; a refusal is one line on standard error where Kafka often prints a stack trace.
+// them; a refusal is one line on standard error where Kafka often prints a stack trace. Only `castellan storage` has adopt.
 
 #include <ostream>
 
@@ -10,6 +10,8 @@
 #include "tools/directory_spelling.h"
 #include "tools/feature_lookup.h"
 #include "tools/input_file.h"
+#include "tools/own_name.h"
+#include "tools/storage/adopt.h"
 #include "tools/storage/aliases.h"
 #include "tools/storage/format.h"
 #include "tools/storage/info.h"
@@ -21,12 +23,11 @@
 namespace castellan::cli {
 namespace {
 
-CommandLine storage_command_line() {
+CommandLine storage_command_line(bool has_adopt) {
   using Kind = Option::Kind;
   const Option config{"--config", "-c", Kind::value, true, 0, "The node's configuration file."};
   const int voters = 1;
-  return CommandLine(
-      "kafka-storage", "Formats and inspects the log directories of a node.",
+  std::vector<Command> commands =
       {{"info", "Shows the state of the node's log directories.", {config, json_option}},
        {"format",
         "Formats the node's log directories.",
@@ -48,7 +49,19 @@ CommandLine storage_command_line() {
        {"feature-dependencies",
         "Shows which other feature levels a feature level requires.",
         {{"--feature", "-f", Kind::repeated, true, 0, "A feature and its level, as feature=level."}}},
-       {"random-uuid", "Prints a random UUID, for use as a cluster id or directory id.", {}}});
+       {"random-uuid", "Prints a random UUID, for use as a cluster id or directory id.", {}}};
+  if (has_adopt) {
+    commands.push_back(
+        {.name = "adopt",
+         .help = "Makes stray folders the replicas of a stopped broker again. A folder in their way becomes a stray.",
+         .options = {config,
+                     {.name = "--all", .help = "Adopts each stray that is the only one for a replica without records."},
+                     {.name = "--dry-run", .help = "Shows what would happen, and changes nothing."}},
+         .positional = "STRAY",
+         .positional_help = "A folder such as /var/lib/kafka/orders-0.HEX-stray. Give one or more, or --all.",
+         .instead_of_positional = "--all"});
+  }
+  return CommandLine("kafka-storage", "Formats and inspects the log directories of a node.", std::move(commands));
 }
 
 Result<config::ServerConfig> read_server_config(const std::string& path, Environment& environment) {
@@ -102,13 +115,23 @@ Result<void> format(const Parsed& parsed, Environment& environment) {
   return format_storage(request, environment);
 }
 
+Result<int> adopt(const Parsed& parsed, Environment& environment) {
+  on_interrupt_say("The same command completes the adoption.");
+  TRY(const auto server, read_server_config(*parsed.value("--config"), environment));
+  return adopt_strays(server, {parsed.positionals, parsed.has("--dry-run")}, environment);
+}
+
 }  // namespace
 
-Manual storage_manual() { return storage_command_line().manual(); }
+Manual storage_manual() {
+  Manual manual = storage_command_line(true).manual();
+  manual.sections.back().is_own = true;
+  return manual;
+}
 
 int run_storage(std::span<const std::string> arguments, Environment& environment) {
   on_interrupt_say("Directories that are formatted stay so; format --ignore-formatted does the rest.");
-  const Parsed parsed = storage_command_line().parse(arguments, environment.files);
+  const Parsed parsed = storage_command_line(has_own_name()).parse(arguments, environment.files);
   if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
   Result<void> done;
   if (parsed.command == "info") {
@@ -117,6 +140,10 @@ int run_storage(std::span<const std::string> arguments, Environment& environment
     done = unexpected(server.error());
   } else if (parsed.command == "format") {
     done = format(parsed, environment);
+  } else if (parsed.command == "adopt") {
+    const auto exit_code = adopt(parsed, environment);
+    if (exit_code) return *exit_code;
+    done = unexpected(exit_code.error());
   } else if (parsed.command == "version-mapping") {
     done = print_version_mapping(parsed.value("--release-version"), environment.out);
   } else if (parsed.command == "feature-dependencies") {

@@ -30,7 +30,11 @@ std::vector<CatalogEntry> node_tools() {
        .examples =
            {{"Format the only node of a new cluster",
              "castellan storage format -c server.properties --standalone -t \"$(castellan storage random-uuid)\""},
-            {"Show the state of a node's directories", "castellan storage info -c server.properties"}}},
+            {"Show the state of a node's directories", "castellan storage info -c server.properties"},
+            {"Show which strays of a stopped broker would become its replicas again",
+             "castellan storage adopt -c server.properties --all --dry-run"},
+            {"Adopt them, after a start with the wrong metadata log",
+             "castellan storage adopt -c server.properties --all"}}},
   };
 }
 
