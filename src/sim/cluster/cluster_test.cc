@@ -71,6 +71,19 @@ TEST_F(ClusterDisk, a_full_directory_takes_what_fits_into_its_pages_and_gets_rem
   EXPECT_EQ(disk.faults("/data1").free_pages, 1U);
 }
 
+TEST(ClusterDiskWithoutPages, refuses_a_new_file_and_a_new_folder_and_opens_an_existing_file) {
+  Environment environment{1, Plan{.files_need_space = true}, nullptr};
+  DataDisk disk{environment, 1};
+  ASSERT_TRUE(disk.make_directories("/data1") && disk.open("/data1/old", io::OpenMode::create));
+  disk.faults("/data1").free_pages = 0;
+  EXPECT_TRUE(io::is_no_space(disk.open("/data1/new", io::OpenMode::create).error()));
+  EXPECT_TRUE(io::is_no_space(disk.make_directories("/data1/t-0").error()));
+  EXPECT_FALSE(disk.exists("/data1/new"));
+  EXPECT_TRUE(disk.open("/data1/old", io::OpenMode::create));
+  disk.faults("/data1").free_pages = 1;
+  EXPECT_TRUE(disk.open("/data1/new", io::OpenMode::create));
+}
+
 TEST_F(ClusterDisk, the_descriptor_limit_counts_open_files) {
   disk.descriptor_limit = 1;
   auto file = create("/data1/t-0/0.log");

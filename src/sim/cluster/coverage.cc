@@ -36,7 +36,7 @@ constexpr std::array<std::string_view, static_cast<size_t>(Feature::count_)> fea
                                                                                            "offset-commits",
                                                                                            "leader-epochs",
                                                                                            "quorum-epochs",
-                                                                                           "failed-starts",
+                                                                                           "failed-starts", "refused-files", "refused-folders",
                                                                                            "missing-nodes",
                                                                                            "restored-snapshots",
                                                                                            "restored-copies",
@@ -49,7 +49,7 @@ constexpr std::array<std::string_view, static_cast<size_t>(Feature::count_)> fea
                                                                                            "take-overs",
                                                                                            "later-uploads",
                                                                                            "owner-deletions",
-                                                                                           "shared-prefixes"};
+                                                                                           "shared-prefixes",};
 constexpr std::array<std::string_view, static_cast<size_t>(FileOperation::count_)> operation_names{
     "open", "read", "write", "truncate", "sync", "list", "mkdir", "remove", "rename"};
 constexpr std::array<std::string_view, static_cast<size_t>(FileKind::count_)> kind_names{".log",

@@ -40,6 +40,8 @@ enum class Feature : uint8_t {
   leader_epochs,
   quorum_epochs,
   failed_starts,
+  refused_files,
+  refused_folders,
   missing_nodes,
   restored_snapshots,
   restored_copies,

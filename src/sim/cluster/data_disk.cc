@@ -158,6 +158,11 @@ Result<std::unique_ptr<io::File>> DataDisk::open(const std::string& path, io::Op
   if (is_metadata(path)) return metadata_files->open(path, mode);
   const Target file = target(path);
   TRY_VOID(take_descriptor(FileOperation::open, file));
+  const bool may_create = mode == io::OpenMode::create || mode == io::OpenMode::create_new;
+  if (environment_.plan.files_need_space && file.faults.free_pages == 0U && may_create && !memory_.exists(path)) {
+    environment_.coverage.count(Feature::refused_files);
+    return failure(FileOperation::open, file, ENOSPC);
+  }
   if (file.kind == FileKind::segment && !memory_.exists(path)) environment_.coverage.count(Feature::segments_created);
   TRY(auto opened, memory_.open(path, mode));
   return std::make_unique<OpenFile>(*this, std::move(opened));
@@ -174,7 +179,10 @@ Result<void> DataDisk::make_directories(const std::string& path) {
   const Target folder = target(path);
   TRY_VOID(begin(FileOperation::make_directory, folder));
   if (auto& free_pages = folder.faults.free_pages; free_pages && !memory_.exists(path)) {
-    if (*free_pages == 0) return failure(FileOperation::make_directory, folder, ENOSPC);
+    if (*free_pages == 0) {
+      environment_.coverage.count(Feature::refused_folders);
+      return failure(FileOperation::make_directory, folder, ENOSPC);
+    }
     --*free_pages;
   }
   return memory_.make_directories(path);

@@ -128,6 +128,7 @@ void plan_volumes(Plan& plan, Prng random) {
   add(Disturbance::disk_hang, 0.4, plan.log_directories > 1);
   add(Disturbance::removed_disk, 0.5, has_second_copy && plan.log_directories > 1);
   add(Disturbance::old_copy, 0.2, has_second_copy);
+  plan.files_need_space = random.chance(0.5);
 }
 
 void plan_pipelining(Plan& plan, Prng random) {
@@ -248,6 +249,7 @@ std::string Plan::text() const {
       controllers, brokers, reactors, log_directories, replication_factor, page_bytes);
   if (pipelining) text += fmt::format(" a pipeline of {} requests;", pipeline_depth);
   if (volume_bytes > 0) text += " a reserve;";
+  if (files_need_space) text += " no new file on a full disk;";
   if (open_files > 0) text += fmt::format(" {} open files;", open_files);
   if (tiered) {
     text += fmt::format(" blocks of {} bytes in a cache of {}{};", tiered->block_bytes, tiered->cache_bytes,
