@@ -81,7 +81,8 @@ Result<void> check_partition(const Partition& partition, bool elr_enabled) {
     if (contains(partition.isr(), node)) return broken("broker {} is in the ISR and in the ELR", node);
   }
   if (partition.leader() != no_node && !contains(partition.isr(), partition.leader())) return broken("the leader {} is not in the ISR", partition.leader());
-  if (partition.isr().empty() && !elr_enabled) return broken("the ISR is empty");
+  // `castellan quorum recover` empties the ISR of a partition whose logs are to be compared.
+  if (partition.isr().empty() && !elr_enabled && partition.recovery() != LeaderRecoveryState::RECOVERING) return broken("the ISR is empty");
   return {};
 }
 

@@ -12,6 +12,7 @@
 #include "metadata/quorum/copy_file.h"
 #include "metadata/quorum/metadata_directory.h"
 #include "metadata/quorum/tail_snapshots.h"
+#include "metadata/raft/rebuild_advice.h"
 
 namespace castellan::quorum {
 namespace {
@@ -78,8 +79,8 @@ Result<void> check_may_drop(const Survey& survey, const raft::VoterSet& static_v
   const bool has_led_alone = voters.empty() && !knows_others && survey.election && survey.election->leader == self;
   if (!has_led_alone && (voters.size() != 1 || !voters.find(self))) return {};
   return fail(ErrorCode::INVALID_REQUEST,
-              "{}: this node is the only voter, so no other controller has the metadata. Nothing was changed",
-              survey.directory);
+              "{}: this node is the only voter, so no other controller has the metadata. Nothing was changed. {}",
+              survey.directory, raft::rebuild_advice);
 }
 
 Result<void> check_tail_start(io::FileSystem& files, const Survey& survey, Offset from) {
@@ -90,27 +91,30 @@ Result<void> check_tail_start(io::FileSystem& files, const Survey& survey, Offse
   }
   if (const auto checked = base ? check_snapshot(files, survey.folder, *base) : Result<void>{}; !checked) {
     return fail(checked.error(),
-                "the log cannot be truncated at offset {}, because the snapshot before it cannot be read: {}. Use "
-                "--replace-replicas instead of --from-offset. Nothing was changed",
+                "the log cannot be truncated at offset {}, because the snapshot before it cannot be read: {}. Leave "
+                "out --from-offset. Nothing was changed",
                 from, checked.error().message);
   }
   const bool has_base = survey.start.value == 0 || (base && base->end_offset >= survey.start.value);
   const bool has_identity = survey.meta.cluster_id && survey.meta.directory_id && survey.meta.node_id;
   if (from > survey.start && from <= survey.end.offset && has_base && has_identity) return {};
-  return fail(
-      ErrorCode::INVALID_REQUEST,
-      "{}: the log cannot be truncated at offset {}. It has the offsets {} to {}, and needs a snapshot before "
-      "the truncation. Use the offset of the node's message, or --replace-replicas instead. Nothing was changed",
-      survey.folder, from, survey.start, survey.end.offset - 1);
+  return fail(ErrorCode::INVALID_REQUEST,
+              "{}: the log cannot be truncated at offset {}. It has the offsets {} to {}, and needs a snapshot before "
+              "the truncation. Use the offset of the node's message, or leave out --from-offset. Nothing was changed",
+              survey.folder, from, survey.start, survey.end.offset - 1);
+}
+
+Result<void> move_log_files(io::FileSystem& files, const std::string& folder, const std::string& to, bool keeps_vote) {
+  TRY(const auto names, files_to_drop(files, folder, keeps_vote));
+  for (const std::string& name : names) TRY_VOID(files.rename(io::join(folder, name), io::join(to, name)));
+  TRY_VOID(files.sync_directory(to));
+  return files.sync_directory(folder);
 }
 
 Result<std::string> drop_metadata(io::FileSystem& files, const Survey& survey, bool is_controller) {
-  TRY(const auto names, files_to_drop(files, survey.folder, is_controller));
   TRY(std::string copy, create_folder_for_dropped_files(files, survey));
   if (is_controller) TRY_VOID(withhold_vote(files, survey));
-  for (const std::string& name : names) TRY_VOID(files.rename(io::join(survey.folder, name), io::join(copy, name)));
-  TRY_VOID(files.sync_directory(copy));
-  TRY_VOID(files.sync_directory(survey.folder));
+  TRY_VOID(move_log_files(files, survey.folder, copy, is_controller));
   return copy;
 }
 

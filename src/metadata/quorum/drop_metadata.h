@@ -2,7 +2,7 @@
 // Castellan authors
 
 // Makes a stopped node forget its metadata, so that it fetches the leader's. An operator does that when the node has
-// changes that the quorum has lost.
+// changes that the quorum has lost. drop_plan.h decides whether a broker may, and what happens to its partitions.
 //
 //   TRY(const Survey survey, survey_directory(files, directory));
 //   TRY_VOID(check_may_drop(survey, static_voters, knows_others));
@@ -28,6 +28,9 @@ Result<void> check_may_drop(const Survey& survey, const raft::VoterSet& static_v
 
 // Fails unless the log can be truncated at `from`.
 Result<void> check_tail_start(io::FileSystem& files, const Survey& survey, Offset from);
+
+// Moves the log and the snapshots of `folder` into the folder `to`. With `keeps_vote`, quorum-state stays.
+Result<void> move_log_files(io::FileSystem& files, const std::string& folder, const std::string& to, bool keeps_vote);
 
 // Returns the folder that has the files now.
 Result<std::string> drop_metadata(io::FileSystem& files, const Survey& survey, bool is_controller);

@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "common/base/planted_fault.h"
+#include "common/config/alter.h"
 #include "common/config/log_word.h"
 #include "metadata/image/metadata_batch.h"
 #include "metadata/raft/control_records.h"
@@ -30,12 +31,18 @@ bool is_renewed_by_nodes(const image::MetadataRecord& record) {
                    wire::UnfenceBrokerRecord, wire::RegisterControllerRecord>(record);
 }
 
-// A new topic's partitions follow its TopicRecord. No other history has that topic's id.
-bool begins_reusable_leader_epoch(const image::MetadataRecord& record, const Uuid& last_created_topic) {
-  if (const auto* added = std::get_if<wire::PartitionRecord>(&record.message))
-    return added->topic_id != last_created_topic;
+bool is_unsafe_to_lose(const image::MetadataRecord& record) {
+  if (const auto* whole = std::get_if<wire::PartitionRecord>(&record.message)) return whole->partition_epoch > 0;
   const auto* change = std::get_if<wire::PartitionChangeRecord>(&record.message);
-  return change != nullptr && change->leader != wire::PartitionChangeRecord{}.leader;
+  if (!change) return is_any_of<wire::ProducerIdsRecord>(record);
+  return change->leader != wire::PartitionChangeRecord{}.leader || change->isr || change->replicas;
+}
+
+std::string setting_text(const wire::ConfigRecord& setting) {
+  const config::ResourceType type{setting.resource_type};
+  const std::string value =
+      setting.value ? config::log_word(config::loggable_value(type, setting.name, *setting.value)) : "(deleted)";
+  return fmt::format("{}={} of {}", config::log_word(setting.name), value, config::log_word(setting.resource_name));
 }
 
 std::string subject_of(const image::MetadataRecord& record) {
@@ -43,8 +50,7 @@ std::string subject_of(const image::MetadataRecord& record) {
   if (const auto* removal = std::get_if<wire::RemoveTopicRecord>(&record.message))
     return fmt::format("{}", removal->topic_id);
   if (const auto* level = std::get_if<wire::FeatureLevelRecord>(&record.message)) return config::log_word(level->name);
-  if (const auto* setting = std::get_if<wire::ConfigRecord>(&record.message))
-    return fmt::format("{} of {}", config::log_word(setting->name), config::log_word(setting->resource_name));
+  if (const auto* setting = std::get_if<wire::ConfigRecord>(&record.message)) return setting_text(*setting);
   return {};
 }
 
@@ -69,6 +75,17 @@ bool has_only_no_ops(BytesView batches) {
   return scanner.position() == batches.size();
 }
 
+bool changes_metadata(const image::MetadataRecord& record) {
+  const bool is_no_op = is_any_of<wire::NoOpRecord>(record) && !planted(Fault::no_op_tail_refused);
+  return !is_no_op && !is_renewed_by_nodes(record);
+}
+
+NodeId unfenced_broker(const image::MetadataRecord& record) {
+  if (const auto* unfencing = std::get_if<wire::UnfenceBrokerRecord>(&record.message)) return NodeId{unfencing->id};
+  const auto* change = std::get_if<wire::BrokerRegistrationChangeRecord>(&record.message);
+  return change && change->fenced == -1 ? NodeId{change->broker_id} : no_node;
+}
+
 Result<void> MetadataChanges::add(const record::BatchView& batch) {
   if (batch.is_control()) {
     TRY(const auto control, raft::decode_control_batch(batch));
@@ -77,10 +94,8 @@ Result<void> MetadataChanges::add(const record::BatchView& batch) {
     return {};
   }
   return image::visit_metadata_batch(batch, [&](const image::MetadataRecord& decoded, Offset offset) {
-    const bool is_no_op = is_any_of<wire::NoOpRecord>(decoded) && !planted(Fault::no_op_tail_refused);
-    if (is_no_op || is_renewed_by_nodes(decoded)) return;
-    if (const auto* topic = std::get_if<wire::TopicRecord>(&decoded.message)) last_created_topic_ = topic->topic_id;
-    begins_leader_epoch_ |= begins_reusable_leader_epoch(decoded, last_created_topic_);
+    if (!changes_metadata(decoded)) return;
+    needs_recovery_ |= is_unsafe_to_lose(decoded);
     note({.type = std::string(image::record_name(decoded)), .subject = subject_of(decoded), .offset = offset.value});
   });
 }

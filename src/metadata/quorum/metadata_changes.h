@@ -17,6 +17,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/result.h"
+#include "metadata/image/metadata_record.h"
 #include "protocol/record/batch.h"
 
 namespace castellan::quorum {
@@ -24,13 +25,19 @@ namespace castellan::quorum {
 // Returns false also for bytes that are no whole batches.
 bool has_only_no_ops(BytesView batches);
 
+// Returns false for a NoOpRecord, and for the registration and fencing of a node.
+bool changes_metadata(const image::MetadataRecord& record);
+
+// Returns the broker that the record unfences, or no_node.
+NodeId unfenced_broker(const image::MetadataRecord& record);
+
 class MetadataChanges {
  public:
   Result<void> add(const record::BatchView& batch);
   bool empty() const { return runs_.empty(); }
-  // Returns whether a change begins a leader epoch that another history can give to the same partition.
-  bool begins_leader_epoch() const { return begins_leader_epoch_; }
-  // Names the first changes, and counts the others. It has no value of a setting or a credential.
+  // Returns whether a broker may give the changes up only after a recovery of the quorum (drop_plan.h).
+  bool needs_recovery() const { return needs_recovery_; }
+  // Names the first changes, and counts the others. It has no secret.
   std::string text() const;
 
  private:
@@ -45,8 +52,7 @@ class MetadataChanges {
 
   std::vector<Run> runs_;
   int64_t unlisted_ = 0;
-  bool begins_leader_epoch_ = false;
-  Uuid last_created_topic_;
+  bool needs_recovery_ = false;
 };
 
 }  // namespace castellan::quorum

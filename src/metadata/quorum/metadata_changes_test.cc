@@ -34,17 +34,18 @@ TEST(MetadataChanges, registrations_and_fencing_count_only_by_what_they_do_to_pa
   EXPECT_EQ(changes_in(batch_of({{.message = wire::UnregisterBrokerRecord{}}})), "UnregisterBrokerRecord at 40");
 }
 
-TEST(MetadataChanges, a_partition_begins_a_leader_epoch_unless_its_topic_is_new) {
-  const auto begins_leader_epoch = [](const image::MetadataRecords& records) {
+TEST(MetadataChanges, producer_ids_and_changes_of_partitions_need_a_recovery_and_a_new_topic_does_not) {
+  const auto needs_recovery = [](const image::MetadataRecords& records) {
     MetadataChanges changes;
     EXPECT_TRUE(changes.add(record::BatchView(batch_of(records))));
-    return changes.begins_leader_epoch();
+    return changes.needs_recovery();
   };
   const image::MetadataRecord topic{.message = wire::TopicRecord{.name = "orders", .topic_id = Uuid{1, 2}}};
   const image::MetadataRecord partition{.message = wire::PartitionRecord{.topic_id = Uuid{1, 2}}};
-  EXPECT_FALSE(begins_leader_epoch({topic, partition, partition, partition_change}));
-  EXPECT_TRUE(begins_leader_epoch({partition}));
-  EXPECT_TRUE(begins_leader_epoch({{.message = wire::PartitionChangeRecord{.leader = 2}}}));
+  EXPECT_FALSE(needs_recovery({topic, partition, partition, partition_change}));
+  EXPECT_TRUE(needs_recovery({{.message = wire::ProducerIdsRecord{}}}));
+  EXPECT_TRUE(needs_recovery({{.message = wire::PartitionChangeRecord{.leader = 2}}}));
+  EXPECT_TRUE(needs_recovery({{.message = wire::PartitionChangeRecord{.isr = std::vector{1}}}}));
 }
 
 TEST(MetadataChanges, a_voter_set_counts_and_a_leader_change_does_not) {
@@ -55,12 +56,12 @@ TEST(MetadataChanges, a_voter_set_counts_and_a_leader_change_does_not) {
   EXPECT_EQ(changes_in(raft::encode_control_batch(Offset{40}, Epoch{1}, {}, records)), "VotersRecord at 41");
 }
 
-TEST(MetadataChanges, the_list_is_bounded_and_has_no_values) {
+TEST(MetadataChanges, the_list_is_bounded) {
   image::MetadataRecords records{
-      {.message = wire::ConfigRecord{.resource_name = "orders", .name = "retention.ms", .value = "12345"}}};
+      {.message = wire::ConfigRecord{.resource_type = 2, .resource_name = "t", .name = "retention.ms", .value = "12"}}};
   for (int i = 0; i < 25; ++i) records.push_back({.message = wire::TopicRecord{.name = fmt::format("t{}", i)}});
   const std::string text = changes_in(batch_of(records));
-  EXPECT_TRUE(text.starts_with("ConfigRecord retention.ms of orders at 40, TopicRecord t0 at 41, ")) << text;
+  EXPECT_TRUE(text.starts_with("ConfigRecord retention.ms=12 of t at 40, TopicRecord t0 at 41, ")) << text;
   EXPECT_TRUE(text.ends_with("TopicRecord t18 at 59, and 6 more")) << text;
 }
 

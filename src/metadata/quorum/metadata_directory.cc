@@ -14,6 +14,7 @@
 #include "metadata/quorum/acknowledged.h"
 #include "metadata/quorum/copy_file.h"
 #include "metadata/raft/control_records.h"
+#include "metadata/raft/rebuild_advice.h"
 #include "protocol/record/reader.h"
 #include "protocol/wire/messages/quorum_state_data.h"
 
@@ -24,7 +25,8 @@ using log::Notice;
 using raft::LogPosition;
 
 constexpr std::string_view drop_advice = ". If other controllers have a leader, run `castellan quorum drop-metadata --config FILE --yes` instead. "
-                                         "If the quorum was restored or recovered since this node last ran, give the node empty directories";
+                                         "If the quorum was restored or recovered since this node last ran, give the node empty directories. "
+                                         "If no leader can be elected, rebuild the quorum with `castellan quorum recover --config FILE --from DIR`";
 
 log::SnapshotId file_id(raft::SnapshotId id) { return {id.offset.value, id.epoch.value}; }
 raft::SnapshotId core_id(log::SnapshotId id) { return {Offset{id.end_offset}, Epoch{id.epoch}}; }
@@ -82,9 +84,9 @@ class Opening {
         return make_folder();
       }
       return fail(ErrorCode::KAFKA_STORAGE_ERROR,
-                  "{}: the metadata log's folder is missing from a formatted directory. Bring it back from a backup; only a cluster whose metadata "
-                  "may be lost can be formatted anew",
-                  result_.folder);
+                  "{}: the metadata log's folder is missing from a formatted directory. {}. Otherwise bring the folder back from a backup; only a "
+                  "cluster whose metadata may be lost can be formatted anew",
+                  result_.folder, raft::rebuild_advice);
     }
     return make_folder();
   }
@@ -379,9 +381,9 @@ class Opening {
                                                  range.position, range.first_offset, acknowledged->offset));
     } else if (is_alone()) {
       return fail(ErrorCode::KAFKA_STORAGE_ERROR,
-                  "{}. No snapshot covers it and no other voter has it, so the metadata after it cannot be trusted. Bring the file back from a backup. To give "
+                  "{}. No snapshot covers it and no other voter has it, so the metadata after it cannot be trusted. {}. Otherwise bring the file back from a backup. To give "
                   "up the metadata from offset {} on, run `castellan quorum recover --config FILE --truncate-at-damage`",
-                  range.text(), range.first_offset);
+                  range.text(), raft::rebuild_advice, range.first_offset);
     } else {
       notice(Notice::Level::warning, range.text() + "; truncated there, to be fetched again from the leader before this node votes");
       if (options_.is_controller) {
@@ -427,15 +429,15 @@ class Opening {
     if (end < *acknowledged) TRY_VOID(AcknowledgedFile(files_, options_.directory).sync());
     if (end < *acknowledged && is_only_voter() && !is_alone()) {
       notice(Notice::Level::warning, fmt::format("{}: the metadata log ends at offset {}, but this node has acknowledged up to offset {}. It fetches the rest from the quorum's "
-                                                 "leader, and does not vote until then. If it is the only voter, bring the log back from a backup",
+                                                 "leader, and does not vote until then. If it is the only voter, rebuild the quorum with `castellan quorum recover --config FILE --from DIR`",
                                                  result_.folder, end.offset, acknowledged->offset));
     }
     if (end < *acknowledged && is_alone()) {
       return fail(ErrorCode::KAFKA_STORAGE_ERROR,
                   "{}: the metadata log ends at offset {} (epoch {}), but this node, the only voter, has acknowledged up to offset {} (epoch {}) as {} "
-                  "says. Bring the log back from a backup; to go on with what is left, and lose the rest, remove that file",
+                  "says. {}. Otherwise bring the log back from a backup. To go on with what is left, and lose the rest, run that command without --from",
                   result_.folder, end.offset, end.epoch, acknowledged->offset, acknowledged->epoch,
-                  io::join(options_.directory, acknowledged_name));
+                  io::join(options_.directory, acknowledged_name), raft::rebuild_advice);
     }
     return {};
   }

@@ -82,7 +82,7 @@ TEST_F(MetadataDirectoryTest, a_flipped_byte_in_the_log_of_the_only_voter_is_ref
   flip(log_file(), size_of(log_file()) / 2);
   const std::string reason = refusal(node);
   EXPECT_NE(reason.find(log_file()), std::string::npos) << reason;
-  EXPECT_NE(reason.find("Bring the file back"), std::string::npos) << reason;
+  EXPECT_NE(reason.find("bring the file back"), std::string::npos) << reason;
 }
 
 TEST_F(MetadataDirectoryTest, a_damaged_middle_is_cut_and_kept_aside_where_other_voters_have_the_records) {
@@ -132,7 +132,7 @@ TEST_F(MetadataDirectoryTest, a_log_that_is_damaged_where_it_names_the_voters_is
   DirectoryOptions options{.directory = node.directory, .cluster_id = node.cluster_id, .self = {NodeId{1}, node.directory_id}, .is_controller = true};
   const auto refused = open_metadata_directory(files, options);
   ASSERT_FALSE(refused);
-  EXPECT_NE(refused.error().message.find("Bring the file back"), std::string::npos) << refused.error().message;
+  EXPECT_NE(refused.error().message.find("bring the file back"), std::string::npos) << refused.error().message;
   options.knows_others = true;
   const auto opened = open_metadata_directory(files, options);
   ASSERT_TRUE(opened) << opened.error().message;

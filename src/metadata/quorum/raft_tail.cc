@@ -11,7 +11,9 @@
 
 #include "metadata/quorum/metadata_changes.h"
 #include "metadata/quorum/raft_loop.h"
+#include "metadata/quorum/recovery_epoch.h"
 #include "metadata/quorum/tail_snapshots.h"
+#include "metadata/raft/rebuild_advice.h"
 
 namespace castellan::quorum {
 namespace {
@@ -42,17 +44,15 @@ Result<DivergingTail> read_diverging_tail(log::Log& log, Offset from) {
 }
 
 // `common_end` is nothing if the log cannot be truncated where it diverges.
-std::unexpected<Error> keep_log(std::string_view reason, std::optional<Offset> common_end,
-                                bool may_reuse_leader_epochs) {
-  return fail(
-      ErrorCode::KAFKA_STORAGE_ERROR,
-      "{}. This node keeps its log. If the controllers run on empty volumes or on the wrong copies, restore "
-      "their volumes, or see doc/operations/runbooks/lost-quorum.md. To continue with the leader's metadata "
-      "instead, run `castellan quorum drop-metadata --config FILE --yes{}{}` on this node{}, and start it. That "
-      "command keeps a copy of the log, and {}",
-      reason, common_end ? fmt::format(" --from-offset {}", *common_end) : "",
-      may_reuse_leader_epochs ? " --replace-replicas" : "", common_end ? "" : " while the other voters have a leader",
-      may_reuse_leader_epochs ? "of each replica that it replaces" : "changes no partition");
+std::unexpected<Error> keep_log(std::string_view reason, std::optional<Offset> common_end, bool needs_recovery) {
+  return fail(ErrorCode::KAFKA_STORAGE_ERROR,
+              "{}. This node keeps its log. {}. To give up this node's changes instead, {}run `castellan quorum "
+              "drop-metadata --config FILE --yes{}` on this node{}, and start it. With --dry-run in place of --yes, "
+              "that command shows all changes",
+              reason, raft::rebuild_advice,
+              needs_recovery ? "rebuild the quorum from a controller's log, and start this node once. Then " : "",
+              common_end ? fmt::format(" --from-offset {}", *common_end) : "",
+              common_end ? "" : " while the other voters have a leader");
 }
 
 std::string contradiction_text(const raft::OtherHistory& history) {
@@ -99,8 +99,10 @@ void RaftLoop::check_tail(const raft::OtherHistory& history) {
 // Returns the offset to truncate to, or the reason to keep the log.
 Result<Offset> RaftLoop::find_end_without_changes(const raft::OtherHistory& history) {
   const raft::LogSummary& summary = core_->log();
-  const auto unknown = [](std::string_view why) {
-    return keep_log(fmt::format("It is not known which changes the leader lacks: {}", why), std::nullopt, true);
+  const bool is_recovered = has_recovery_between(summary.last_epoch(), history.epoch);
+  const auto unknown = [is_recovered](std::string_view why) {
+    return keep_log(fmt::format("It is not known which changes the leader lacks: {}", why), std::nullopt,
+                    !is_recovered);
   };
   constexpr std::string_view deleted = "a snapshot has replaced the records";
   const auto check_truncation = [&](Offset end) -> Result<void> {
@@ -122,7 +124,7 @@ Result<Offset> RaftLoop::find_end_without_changes(const raft::OtherHistory& hist
     // Without a truncation, no later comparison shows whether the leader lacks earlier changes too.
     return keep_log(fmt::format("The leader lacks these changes{}: {}", truncation ? "" : ", and perhaps earlier ones",
                                 tail->changes.text()),
-                    common_end, tail->changes.begins_leader_epoch() || !truncation);
+                    common_end, !is_recovered && (tail->changes.needs_recovery() || !common_end));
   }
   if (!truncation) return unknown(truncation.error().message);
   return tail->start;

@@ -230,7 +230,7 @@ TEST_F(RestoredLeader, replicas_are_replaced_if_the_records_before_the_listed_ch
     ASSERT_TRUE(replica_disk.replace_file(log::snapshot_path(replica->folder, id), as_bytes("damaged")));
   }
   const std::string reason = refusal();
-  EXPECT_TRUE(reason.contains("ClientQuotaRecord") && reason.contains("--yes --replace-replicas`")) << reason;
+  EXPECT_TRUE(reason.contains("ClientQuotaRecord") && reason.contains("--yes` on this node")) << reason;
 }
 
 TEST_F(RestoredLeader, an_interrupted_drop_is_completed_by_a_second_run) {
@@ -261,7 +261,7 @@ TEST_F(RestoredLeader, a_replica_of_a_much_later_epoch_names_the_cause_and_the_c
   restore_after(seconds(10));
   ASSERT_TRUE(replica->start());
   world.run_for(seconds(10));
-  EXPECT_TRUE(std::ranges::any_of(replica->lines, [](const auto& line) { return line.contains("drop-metadata"); }));
+  EXPECT_TRUE(std::ranges::any_of(replica->lines, [](const auto& line) { return line.contains("recover --config"); }));
   ASSERT_TRUE(replica->stop() && drop_metadata(replica_disk, survey(), true));
   expect_to_join();
 }

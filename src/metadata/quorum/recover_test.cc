@@ -64,7 +64,7 @@ TEST_P(RecoverTest, the_survivor_leads_alone_at_its_new_address_in_a_far_later_e
   const auto after = *survey_directory(files, node.directory);
   EXPECT_EQ(after.kraft_version, 1);
   EXPECT_EQ(after.voters, raft::VoterSet({planned->self}));
-  EXPECT_EQ(after.end, (raft::LogPosition{planned->survey.end.offset + 3, planned->epoch}));
+  EXPECT_EQ(after.end, (raft::LogPosition{planned->survey.end.offset + 4, planned->epoch}));
   ASSERT_TRUE(node.start());
   ASSERT_TRUE(node.run_until_active());
   EXPECT_EQ(node.node().view().epoch, planned->epoch + 1);

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "common/base/parse_number.h"
+#include "log/directory/partition_metadata.h"
 #include "log/leader_epochs.h"
 #include "log/metadata_snapshot.h"
 #include "log/quorum_state_file.h"
@@ -33,13 +34,26 @@ class Surveying {
 
   Result<Survey> run() {
     TRY_VOID(read_identity());
+    return read_folder();
+  }
+
+  Result<Survey> run_on_copy() {
+    found_.folder = found_.directory;
+    TRY(const auto meta, log::read_meta_properties(files_, found_.folder));
+    if (meta) found_.meta = *meta;
+    const auto committed = AcknowledgedFile(files_, found_.folder, committed_name).read().value_or(std::nullopt);
+    if (!meta && committed) found_.meta.cluster_id = committed->cluster_id;
+    return read_folder();
+  }
+
+ private:
+  Result<Survey> read_folder() {
     TRY_VOID(read_snapshots());
     TRY_VOID(read_promises());
     TRY_VOID(read_log());
     return std::move(found_);
   }
 
- private:
   void saw(Epoch epoch) { found_.highest_epoch = std::max(found_.highest_epoch, epoch); }
 
   Result<void> read_identity() {
@@ -68,6 +82,7 @@ class Surveying {
       }();
       if (whole) break;
       if (whole.error().code == ErrorCode::KAFKA_STORAGE_ERROR) return whole;
+      found_.has_damaged_file = true;
       found_.remarks.push_back(fmt::format("{}: damaged ({})", log::snapshot_path(found_.folder, id), whole.error().message));
     }
     if (ids.empty()) return {};
@@ -179,6 +194,7 @@ class Surveying {
     const auto acknowledged = file.read();
     if (!acknowledged) {
       if (acknowledged.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(acknowledged.error());
+      found_.has_damaged_file = true;
       found_.remarks.push_back(acknowledged.error().message);
     } else if (*acknowledged && (*acknowledged)->cluster_id == found_.meta.cluster_id && (*acknowledged)->directory.value == found_.meta.directory_id) {
       found_.acknowledged = (*acknowledged)->position;
@@ -196,5 +212,16 @@ class Surveying {
 }  // namespace
 
 Result<Survey> survey_directory(io::FileSystem& files, const std::string& directory) { return Surveying(files, directory).run(); }
+
+Result<Survey> survey_log(io::FileSystem& files, std::string path) {
+  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+  if (!files.is_directory(path)) return fail(ErrorCode::INVALID_CONFIG, "{} is no directory", path);
+  if (io::base_name(path) == metadata_folder_name && files.exists(io::join(io::parent(path), log::meta_properties_name))) path = io::parent(path);
+  if (const std::string folder = io::join(path, metadata_folder_name); files.is_directory(folder)) {
+    return files.exists(io::join(path, log::meta_properties_name)) ? survey_directory(files, path) : Surveying(files, folder).run_on_copy();
+  }
+  const auto topic = log::read_partition_metadata(files, path).value_or(std::nullopt);
+  return topic == metadata_topic_id ? Surveying(files, path).run_on_copy() : survey_directory(files, path);
+}
 
 }  // namespace castellan::quorum

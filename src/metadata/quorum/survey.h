@@ -37,6 +37,7 @@ struct Survey {
   std::vector<std::string> remarks;    // torn tail, a damaged snapshot that is not needed
   std::vector<std::string> damage;     // by file and position: the records behind it cannot be trusted
   std::vector<std::string> last_segments;  // the paths of the segment in which `end` lies, and of all later ones
+  bool has_damaged_file = false;           // a snapshot, or castellan.acknowledged
   Offset written_end;                      // of the last valid batch, also behind a hole
 
   // No snapshot has the records before the log's start.
@@ -46,5 +47,9 @@ struct Survey {
 };
 
 Result<Survey> survey_directory(io::FileSystem& files, const std::string& directory);
+
+// Surveys a log that is only read. `path` is a metadata log directory, its log's folder, or a copy of that folder under any name.
+// A copy without meta.properties has only the cluster id that castellan.committed names.
+Result<Survey> survey_log(io::FileSystem& files, std::string path);
 
 }  // namespace castellan::quorum

@@ -3,6 +3,8 @@
 
 #include "metadata/quorum/voter_standing.h"
 
+#include "metadata/raft/rebuild_advice.h"
+
 namespace castellan::quorum {
 
 VoterStanding standing_in(const raft::VoterSet& voters, raft::ReplicaKey self) {
@@ -17,9 +19,8 @@ std::string standing_text(VoterStanding before, VoterStanding now, const raft::V
     if (!follows_leader && voters.size() - 1 < voters.majority()) {
       return fmt::format(
           "node {} is no voter with its directory id {}: the voters' entry for it names directory id {}, and no leader can be elected without that entry. The "
-          "directory was formatted again, or the metadata log was moved. Stop the controllers, and run `castellan quorum recover --config FILE --yes` on the one "
-          "with the longest log",
-          self.id, self.directory, listed);
+          "directory was formatted again, or the metadata log was moved. {}",
+          self.id, self.directory, listed, raft::rebuild_advice);
     }
     return fmt::format(
         "node {} is no voter with its directory id {}: the voters' entry for it names directory id {}, another disk. It follows as an observer, and the entry counts "

@@ -20,6 +20,7 @@
 #include "common/base/check.h"
 #include "common/base/planted_fault.h"
 #include "metadata/raft/core.h"
+#include "metadata/raft/rebuild_advice.h"
 
 namespace castellan::raft {
 
@@ -36,10 +37,9 @@ void Core::on_fetch_ahead(const FetchRequest& request) {
   if (now_.monotonic - ahead->since < config_.fetch_timeout) return;
   if (!has_later_records) return stand_after(request.epoch);
   ahead.reset();
-  warn(fmt::format("node {} has metadata up to offset {} in epoch {}, which this leader of epoch {} lacks, and does not follow it. If this controller runs on an "
-                   "empty volume or an old copy, stop it and restore its volume. To give up that node's metadata instead, stop that node and run "
-                   "`castellan quorum drop-metadata --config FILE --yes --replace-replicas` there",
-                   replica.id, request.at.offset, request.at.epoch, epoch_));
+  warn(fmt::format("node {} has metadata up to offset {} in epoch {}, which this leader of epoch {} lacks, and does not follow it. This controller may run on an "
+                   "empty volume or an old copy. {}",
+                   replica.id, request.at.offset, request.at.epoch, epoch_, rebuild_advice));
 }
 
 void Core::on_begin_quorum_epoch_response(NodeId from, const ResponseHead& head) {

@@ -11,6 +11,7 @@
 #include "common/base/check.h"
 #include "common/base/planted_fault.h"
 #include "metadata/raft/core.h"
+#include "metadata/raft/rebuild_advice.h"
 
 namespace castellan::raft {
 namespace {
@@ -87,10 +88,8 @@ void Core::on_earlier_epoch(NodeId from, const ResponseHead& head) {
   if (!has_forgotten_epoch && !stays_behind) return;
   warn(fmt::format(
       "controller {} is in epoch {}, and this node has seen epoch {}: the controller runs on an empty volume or an old "
-      "copy. This node keeps its metadata, and waits for a leader that has it. If no other controller has it, restore "
-      "that volume. To continue with the controller's metadata instead, stop this node and run `castellan quorum "
-      "drop-metadata --config FILE --yes --replace-replicas`",
-      has_forgotten_epoch ? from : head.leader, head.epoch, epoch_));
+      "copy. This node keeps its metadata, and waits for a leader that has it. {}",
+      has_forgotten_epoch ? from : head.leader, head.epoch, epoch_, rebuild_advice));
 }
 
 // This replica has saved the leader that its epoch had in another history. It leaves the epoch, and the present leader

@@ -14,8 +14,8 @@ namespace castellan::raft {
 namespace {
 
 constexpr std::string_view recovery_advice =
-    "If no majority can vote any more, stop the controllers, and run `castellan quorum recover --config FILE --yes` on "
-    "the one with the longest log";
+    "If no majority can vote any more, stop all nodes, and run `castellan quorum recover --config FILE --yes` on one "
+    "controller. If `castellan quorum compare DIR...` finds a longer log on any node, add --from DIR";
 
 }  // namespace
 

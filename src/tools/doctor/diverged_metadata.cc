@@ -14,6 +14,7 @@
 #include "metadata/quorum/acknowledged.h"
 #include "metadata/quorum/metadata_changes.h"
 #include "metadata/quorum/metadata_directory.h"
+#include "metadata/raft/rebuild_advice.h"
 #include "protocol/wire/messages/fetch_request.h"
 #include "protocol/wire/messages/fetch_response.h"
 #include "tools/doctor/checks.h"
@@ -107,9 +108,8 @@ void check_diverged_metadata(const Subject& subject, const ControllerProbe& lead
   if (subject.cluster_id.empty() || !subject.stored.has_records || leader.epoch < 0) return;
   const auto report_divergence = [&](std::string_view problem) {
     report.error("diverged-metadata", problem,
-                 "If the controllers run on empty volumes or on the wrong copies, restore their volumes. To continue "
-                 "with the leader's metadata instead, stop this node and run " +
-                     drop_metadata_command(subject) + " with the options that its log names after a start");
+                 fmt::format("{}. To give up this node's changes instead, run {} as its log says after a start",
+                             raft::rebuild_advice, drop_metadata_command(subject)));
   };
   io::FileSystem& files = subject.environment.files;
   const std::string folder = io::join(subject.config.metadata_log_dir, quorum::metadata_folder_name);

@@ -8,6 +8,7 @@
 #include "metadata/quorum/feature_levels.h"
 #include "metadata/quorum/metadata_directory.h"
 #include "metadata/quorum/survey.h"
+#include "metadata/raft/rebuild_advice.h"
 #include "server/node/metadata_location.h"
 #include "tools/doctor/checks.h"
 
@@ -51,7 +52,8 @@ class MetadataLogChecks {
     if (!config_.is_controller || is_new || node::find_misplaced_metadata_log(files_, config_)) return;
     const std::string problem = fmt::format("The metadata log {} is missing from a formatted directory", folder_);
     if (knows_other_controllers()) return report_.warning("lost-metadata", problem, fetch_advice);
-    report_.error("lost-metadata", problem, "Restore the folder from a backup");
+    report_.error("lost-metadata", problem,
+                  fmt::format("{}. Otherwise restore the folder from a backup", raft::rebuild_advice));
   }
 
   void check_quorum_state() {
@@ -102,12 +104,12 @@ class MetadataLogChecks {
         survey.end.offset, survey.end.epoch);
     if (!is_only_voter(survey)) return report_.warning("lost-metadata", problem, fetch_advice);
     report_.error("lost-metadata", problem,
-                  "Restore the log from a backup. To continue without those records, remove " + acknowledged_.path());
+                  fmt::format("{}. To continue without those records, leave out --from", raft::rebuild_advice));
   }
 
   static constexpr std::string_view fetch_advice =
       "Start this node and the other voters. It votes again when it has fetched the records from a leader. If no "
-      "majority can vote, run castellan quorum recover on the controller with the longest log";
+      "majority can vote, run castellan quorum recover with the longest log of any node";
 
   Subject& subject_;
   const config::ServerConfig& config_;
@@ -127,8 +129,9 @@ void report_corrupt_metadata(const Subject& subject, std::string_view problem, R
   report.error(
       "corrupt-metadata", problem,
       fmt::format("If the other controllers have a leader, stop this node and run: {}. If the quorum was restored or "
-                  "recovered since this node last ran, add --replace-replicas. For a faulty disk, "
-                  "follow doc/operations/runbooks/failed-disk.md. Without a leader, restore a backup, or give "
+                  "recovered since this node last ran, give it empty directories instead. For a faulty disk, "
+                  "follow doc/operations/runbooks/failed-disk.md. Without a leader, rebuild the quorum from another "
+                  "node's log with castellan quorum recover --from DIR. If no log is whole, restore a backup, or give "
                   "up the damaged records with castellan quorum recover --truncate-at-damage",
                   drop_metadata_command(subject)));
 }

@@ -50,18 +50,20 @@ CommandLine quorum_command_line() {
                              {"--controller-directory-id", "-d", Kind::value, true, 0, "The directory ID of the controller to remove."},
                              {"--dry-run", "", Kind::flag, false, 0, "Shows the planned change, and changes nothing."},
                              {"--unregister", "", Kind::flag, false, 0, "Also unregisters the controller."}})},
-           {"recover", "Makes a stopped controller the only voter of a quorum that has permanently lost its majority.",
+           {"recover", "Makes a stopped controller the only voter of a quorum that has lost its majority or its metadata.",
             {{"--config", "-c", Kind::value, true, 0, "The controller's configuration file. Its address becomes the only address of the quorum."},
+             {"--from", "", Kind::value, false, 0, "Rebuilds the quorum from the metadata log in this directory, which may be a broker's or a copy."},
+             {"--give-up-changes", "", Kind::flag, false, 0, "With --from, gives up the changes that only this controller has."},
+             {"--keep-isr", "", Kind::flag, false, 0, "Keeps the leaders and ISRs of the log. For brokers of Apache Kafka, which cannot report their logs."},
              {"--truncate-at-damage", "", Kind::flag, false, 0, "Discards the metadata from the first corrupt record on. Keeps copies of the files."},
              {"--dry-run", "", Kind::flag, false, 1, "Shows the planned change, and changes nothing."},
              {"--yes", "", Kind::flag, false, 1, "Applies the recovery."}}},
            {"drop-metadata", "Makes a stopped node give up its metadata log, so that it fetches the leader's. Keeps a copy.",
             {{"--config", "-c", Kind::value, true, 0, "The node's configuration file."},
              {"--from-offset", "", Kind::value, false, 0, "Gives up only the records from this offset on, which the node's message names.", Option::Type::int64},
-             {"--replace-replicas", "", Kind::flag, false, 0, "Also makes the broker copy each replica again, unless that replica is elected. Needed if the quorum has lost changes of partition leaders."},
              {"--dry-run", "", Kind::flag, false, 1, "Shows the planned change, and changes nothing."},
              {"--yes", "", Kind::flag, false, 1, "Moves the metadata log and its snapshots aside."}}},
-           {"compare", "Shows which of several stopped controllers has the longest log.", {}, "DIR", "The metadata log directory of a stopped controller."}}};
+           {"compare", "Shows which of several stopped nodes has the longest metadata log.", {}, "DIR", "The metadata log directory of a stopped controller or broker, or a copy."}}};
 }
 
 Result<wire::DescribeQuorumResponse> describe_quorum(client::Cluster& cluster) {
@@ -206,8 +208,10 @@ int run_quorum(std::span<const std::string> arguments, Environment& environment)
   if (parsed.command == "recover" || parsed.command == "drop-metadata") {
     const auto mode = parsed.has("--yes") ? RecoverMode::yes : parsed.has("--dry-run") ? RecoverMode::dry_run : RecoverMode::show;
     const auto from_offset = parsed.value("--from-offset").transform([](const std::string& text) { return parse_number<int64_t>(text).value_or(-1); });
-    if (parsed.command == "drop-metadata") return end_with(drop_node_metadata(*parsed.value("--config"), mode, from_offset, parsed.has("--replace-replicas"), environment), environment);
-    return end_with(recover_quorum(*parsed.value("--config"), mode, parsed.has("--truncate-at-damage"), environment), environment);
+    if (parsed.command == "drop-metadata") return end_with(drop_node_metadata(*parsed.value("--config"), mode, from_offset, environment), environment);
+    const RecoverFlags flags{.from = parsed.value("--from"), .truncates_at_damage = parsed.has("--truncate-at-damage"),
+                             .gives_up_changes = parsed.has("--give-up-changes"), .keeps_isr = parsed.has("--keep-isr")};
+    return end_with(recover_quorum(*parsed.value("--config"), mode, flags, environment), environment);
   }
   if (!parsed.has("--bootstrap-server") && !parsed.has("--bootstrap-controller"))
     return end_with(1, "kafka-metadata-quorum: error: one of the arguments --bootstrap-server --bootstrap-controller is required\n", environment);

@@ -3,15 +3,19 @@
 
 #include "tools/quorum/recover.h"
 
+#include <filesystem>
+
 #include "tools/directory_spelling.h"
 #include "tools/input_file.h"
 #include "tools/quorum/reachable_leader.h"
-#include "tools/quorum/replaced_replicas.h"
 #include "common/config/server_config.h"
 #include "auth/java_compat/providers.h"
 #include "log/directory/directory.h"
 #include "server/node/listeners/host_names.h"
 #include "metadata/quorum/drop_metadata.h"
+#include "metadata/quorum/drop_plan.h"
+#include "metadata/quorum/dropped_epochs.h"
+#include "metadata/quorum/metadata_directory.h"
 #include "metadata/quorum/recover.h"
 
 namespace castellan::cli {
@@ -75,15 +79,33 @@ std::vector<io::Endpoint> quorum_addresses(const config::ServerConfig& server, c
   return addresses;
 }
 
+std::vector<std::string> partition_directories(const config::ServerConfig& server) { return server.is_broker ? server.log_dirs : std::vector<std::string>{}; }
+
+// Under any spelling: the tool holds that lock already, and must not move the files that it copies.
+bool is_own_log(const config::ServerConfig& server, const std::string& path) {
+  std::error_code missing;
+  return path == server.metadata_log_dir || std::filesystem::equivalent(path, server.metadata_log_dir, missing) ||
+         std::filesystem::equivalent(path, io::join(server.metadata_log_dir, quorum::metadata_folder_name), missing);
+}
+
 }  // namespace
 
-Result<std::string> recover_quorum(const std::string& config_file, RecoverMode mode, bool truncates_at_damage, Environment& environment) {
+Result<std::string> recover_quorum(const std::string& config_file, RecoverMode mode, const RecoverFlags& flags, Environment& environment) {
   TRY(const auto server, read_config(config_file, environment.files));
   if (!server.is_controller) return fail(ErrorCode::INVALID_CONFIG, "{}: process.roles does not name the controller role: only a controller can be a voter", config_file);
   TRY(const auto locks, lock_node(server, environment.files));
-  TRY(const auto survey, quorum::survey_directory(environment.files, server.metadata_log_dir));
-  TRY(const auto plan, quorum::plan_recovery(survey, {.node = server.node_id, .listeners = controller_endpoints(server), .static_voters = static_voters(server),
-                                                      .server = std::make_shared<const config::ServerConfig>(server), .truncates_at_damage = truncates_at_damage}));
+  quorum::RecoveryOptions options{.node = server.node_id, .listeners = controller_endpoints(server), .static_voters = static_voters(server),
+                                  .server = std::make_shared<const config::ServerConfig>(server), .truncates_at_damage = flags.truncates_at_damage,
+                                  .gives_up_changes = flags.gives_up_changes, .keeps_isr = flags.keeps_isr, .log_dirs = partition_directories(server)};
+  std::unique_ptr<io::FileLock> source_lock;
+  if (flags.from) {
+    const bool is_own = is_own_log(server, *flags.from);
+    if (!is_own) {
+      TRY(source_lock, lock_stored_log(environment.files, *flags.from));
+    }
+    TRY(options.source, quorum::survey_log(environment.files, is_own ? server.metadata_log_dir : *flags.from));
+  }
+  TRY(const auto plan, quorum::plan_recovery(environment.files, server.metadata_log_dir, options));
   if (const auto leader = find_reachable_leader(quorum_addresses(server, plan.voters_before))) {
     return fail(ErrorCode::INVALID_REQUEST,
                 "node {} at {}:{} leads the quorum: nothing is to be recovered. Voters are changed through it with add-controller and remove-controller; a quorum that "
@@ -96,35 +118,36 @@ Result<std::string> recover_quorum(const std::string& config_file, RecoverMode m
     environment.out << text;
     return fail(ErrorCode::INVALID_REQUEST, "Nothing was changed. Run again with --yes to do this, when every other voter is down and stays down");
   }
+  environment.out << text;
   TRY(const std::string copies, quorum::recover(environment.files, plan, environment.clock.wall()));
-  return text + fmt::format(
+  return fmt::format(
                     "Recovered: node {} is the only voter. What was changed is kept in {}.\n"
-                    "Start it, make the brokers' controller.quorum.bootstrap.servers name its address, and add other controllers with add-controller.\n",
+                    "Start it, and make the brokers' controller.quorum.bootstrap.servers name its address. Start the other controllers one at a time, and add "
+                    "each with add-controller.\n",
                     server.node_id, copies);
 }
 
-Result<std::string> drop_node_metadata(const std::string& config_file, RecoverMode mode, std::optional<int64_t> from_offset, bool replaces_replicas, Environment& environment) {
+Result<std::string> drop_node_metadata(const std::string& config_file, RecoverMode mode, std::optional<int64_t> from_offset, Environment& environment) {
   TRY(const auto server, read_config(config_file, environment.files));
   TRY(const auto locks, lock_node(server, environment.files));
   TRY(const auto survey, quorum::survey_directory(environment.files, server.metadata_log_dir));
   TRY_VOID(quorum::check_may_drop(survey, static_voters(server), server.bootstrap_servers.size() > 1));
-  std::vector<std::string> replaced;
-  if (replaces_replicas) {
-    TRY(replaced, find_replica_folders(server, environment.files));
-  }
-  if (from_offset) TRY_VOID(quorum::check_tail_start(environment.files, survey, Offset{*from_offset}));
+  const auto log_dirs = partition_directories(server);
+  const auto from = from_offset.transform([](int64_t offset) { return Offset{offset}; });
+  TRY(const auto plan, quorum::plan_drop(environment.files, survey, {.from = from, .log_dirs = log_dirs}));
   const std::string dropped = from_offset ? fmt::format("its records from offset {} on", *from_offset) : "this log and its snapshots";
-  const std::string partitions = replaced.empty() ? "No partition is changed" : fmt::format("Each of its {} partition folder(s) becomes a stray and is copied again, unless that replica is elected", replaced.size());
-  const std::string text = fmt::format("The metadata log in {} ends at offset {} in epoch {}.\n"
-                                       "Node {} gives up {}, and fetches the leader's at its next start. {}.\n",
-                                       survey.folder, survey.end.offset, survey.end.epoch, server.node_id, dropped, partitions);
+  const std::string text = fmt::format("If the quorum lacks changes that you need, rebuild it from this log instead: doc/operations/runbooks/lost-quorum.md\n"
+                                       "The metadata log in {} ends at offset {} in epoch {}.\n"
+                                       "Node {} gives up {}, and fetches the leader's at its next start.{}\n{}",
+                                       survey.folder, survey.end.offset, survey.end.epoch, server.node_id, dropped,
+                                       plan.strays.empty() ? " No partition is changed." : "", plan.text());
   if (mode == RecoverMode::dry_run) return text + "DRY RUN: nothing was changed.\n";
   if (mode == RecoverMode::show) {
     environment.out << text;
     return fail(ErrorCode::INVALID_REQUEST, "Nothing was changed. Run again with --yes to do this{}", from_offset ? "" : ", while the quorum has a leader without this node");
   }
   // First, because a node without the dropped records would start, and name no command.
-  TRY_VOID(mark_lost_history(replaced, environment.files));
+  TRY_VOID(quorum::set_folders_aside(environment.files, log_dirs, plan.strays, environment.clock.wall()));
   TRY(const std::string copy, from_offset ? quorum::drop_metadata_tail(environment.files, survey, server.is_controller, Offset{*from_offset}, environment.clock.wall())
                                           : quorum::drop_metadata(environment.files, survey, server.is_controller));
   return text + fmt::format("The files are kept in {}. Start the node.\n", copy);

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""A restored quorum has lost a partition's leader epoch, and gives it out again.
+"""A quorum was rebuilt without node 3. It has lost a partition's leader epoch, and gives it out again.
 
 Node 3 has the later copy, with a record of that epoch. The commands that it names must replace its replica.
 """
@@ -14,7 +14,8 @@ from lib import messages, wire
 from lib.cluster import Cluster
 from lib.node import wait_until
 from lib.quorum import committed_offset, offline_command
-from lib.restore import IDLE_INTERVAL, named_options, restore, start_together, starts, take_snapshot
+from lib.rebuild import bring_back, compare, longest_log, recover_from
+from lib.restore import IDLE_INTERVAL, named_options, restore, starts, take_snapshot
 from lib.runbook import SHORT_TIMEOUTS
 
 
@@ -54,8 +55,17 @@ class LostLeaderEpoch(unittest.TestCase):
     def restore_all(self):
         take_snapshot(self.last)
         restore(self.cluster.nodes)
-        start_together(self.earlier)
+        first, second = self.earlier
+        recover_from(first, longest_log(compare(first, [second])))
+        first.start()
+        bring_back(second, first)
+        self.cluster.ask(self.force_elections)
         wait_until(lambda: self.cluster.in_sync("orders") == {1, 2}, 30, "the others serve")
+
+    def force_elections(self, connection):
+        topics = [{"Topic": "orders", "Partitions": [0]}]
+        messages.ask(connection, "ElectLeaders", 1, ElectionType=1, TopicPartitions=topics, TimeoutMs=4000)
+        return connection.replicas(["orders"])["orders"][0][0] >= 0
 
     def assert_replica_is_replaced(self, partition=0):
         last = self.last
@@ -78,7 +88,7 @@ class LostLeaderEpoch(unittest.TestCase):
         self.assertEqual(self.cluster.ask(lambda connection: connection.read_all("single", 0))[0][2], b"only copy")
 
     def test_a_change_of_leader(self):
-        for _ in range(2):  # The restored quorum also changes the leader twice.
+        for _ in range(2):  # The rebuilt quorum also changes the leader twice.
             self.restart(self.cluster.leader("orders"))
         self.produce("orders", 0, b"lost")
         self.restore_all()

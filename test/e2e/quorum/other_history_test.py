@@ -123,11 +123,13 @@ class OtherHistory(unittest.TestCase):
         self.controller.start()
         self.broker.properties["controller.quorum.fetch.timeout.ms"] = "700"
         self.broker.start(wait=False)
-        wait_until(lambda: "castellan quorum drop-metadata" in self.broker.log_text(), 30, self.broker.log_tail)
+        wait_until(lambda: "castellan quorum recover" in self.broker.log_text(), 30, self.broker.log_tail)
         self.assertIn("an old copy", self.broker.log_text())
-        self.broker.kill()
-        self.drop_the_brokers_metadata()
-        self.assertEqual(set(self.quorum.topics()), {"old"})
+        self.kill_all()
+        self.assertEqual(self.recover("--from", self.broker.data).returncode, 0)
+        self.controller.start()
+        self.broker.start()
+        self.assertEqual(set(self.quorum.topics()), {"old", "after-the-backup"})
 
     def test_a_broker_serves_at_once_after_it_has_given_up_a_snapshot_far_beyond_the_leaders_log(self):
         self.start()
@@ -148,15 +150,28 @@ class OtherHistory(unittest.TestCase):
         self.assertIn("gives up offsets", self.broker.log_text())
         self.assertEqual(set(self.quorum.topics()), {"old", "last"})
 
-    def test_the_only_controller_gives_up_damaged_records_only_when_it_is_told_to(self):
+    def damage_the_only_controllers_log(self):
         self.start()
         for name in ("damaged-topic", "later"):
             self.broker.create_topic(name)
         self.kill_all()
         segment = self.controller.data / SEGMENT
         segment.write_bytes(segment.read_bytes().replace(b"damaged-topic", b"DAMAGED-TOPIC"))
+
+    def test_the_only_controller_replaces_its_damaged_log_by_a_brokers(self):
+        self.damage_the_only_controllers_log()
+        self.controller.start(wait=False)
+        self.assertEqual(self.controller.process.wait(30), 1)
+        self.assertRegex(self.controller.log_tail(3), "--from DIR.*--truncate-at-damage")
+        self.assertEqual(self.recover("--from", self.broker.data).returncode, 0)
+        self.controller.start()
+        self.broker.start()
+        self.assertEqual(set(self.quorum.topics()), {"old", "damaged-topic", "later"})
+
+    def test_the_only_controller_gives_up_damaged_records_only_when_it_is_told_to(self):
+        self.damage_the_only_controllers_log()
         self.assertIn("--truncate-at-damage", self.recover().stderr)
-        self.assertIn("are lost", self.recover("--truncate-at-damage").stdout)
+        self.assertRegex(self.recover("--truncate-at-damage").stdout, "(?s)are lost.*Creating topic later")
         self.controller.start()
         self.assert_broker_refuses()
         self.drop_the_brokers_metadata()

@@ -77,9 +77,11 @@ class Restore(unittest.TestCase):
         self.assertRegex(last.log_tail(5), "TopicRecord between .*castellan quorum drop-metadata --config FILE --yes")
 
         partition, log = partition_files(last), (last.metadata_log / f"{0:020}.log").read_bytes()
-        self.assertEqual(offline_command(last, "drop-metadata").returncode, 1)
-        self.assertEqual(offline_command(last, "drop-metadata", "--dry-run").returncode, 0)
-        self.assertEqual(offline_command(last, "drop-metadata", "--yes").returncode, 0)
+        options = named_options(last)
+        self.assertIn("add that option", offline_command(last, "drop-metadata", "--yes").stderr)
+        self.assertEqual(offline_command(last, "drop-metadata", *options).returncode, 1)
+        self.assertIn("Creating topic between", offline_command(last, "drop-metadata", "--dry-run", *options).stdout)
+        self.assertEqual(offline_command(last, "drop-metadata", "--yes", *options).returncode, 0)
         self.assertEqual([path.read_bytes() for path in last.metadata_log.glob("dropped-*/*.log")], [log])
         self.assertEqual(partition_files(last), partition)
         last.start()
@@ -115,14 +117,6 @@ class Restore(unittest.TestCase):
             last.start()
             quorum.create("with-its-vote")
             quorum.wait_for_topics({"after-the-restore", "with-its-vote"})
-
-    def test_replicas_are_not_replaced_while_a_log_directory_is_missing(self):
-        node = self.start_cluster()[0]
-        node.stop()
-        node.properties["log.dirs"] += f",{node.folder / 'unmounted'}"
-        refused = offline_command(node, "drop-metadata", "--yes", "--replace-replicas")
-        self.assertIn("unmounted is missing", refused.stderr)
-        self.assertEqual([*node.data.glob("*/castellan.lost-history"), *node.metadata_log.glob("dropped-*")], [])
 
     def test_static_controllers_and_their_broker_start_together(self):
         with static_quorum(properties=IDLE_INTERVAL) as quorum:
@@ -197,9 +191,9 @@ class Restore(unittest.TestCase):
             old_log.rename(node.data / "__cluster_metadata-0")
             node.start(wait=False)
             self.assertEqual(node.process.wait(30), 1)
-            self.assertIn("remove that file", node.log_tail(3))
+            self.assertIn("run that command without --from", node.log_tail(3))
             self.assertIn("the only voter", offline_command(node, "drop-metadata", "--yes").stderr)
-            (node.data / "castellan.acknowledged").unlink()
+            self.assertEqual(offline_command(node, "recover", "--yes").returncode, 0)
             with node.start().connect() as connection:
                 self.assertEqual(set(connection.metadata(None)[1]), {"orders"})
 

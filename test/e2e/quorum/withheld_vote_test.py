@@ -11,7 +11,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.node import CLUSTER_ID, Node, wait_until  # noqa: E402
 from lib.quorum import Quorum, offline_command  # noqa: E402
 
-RECOVER = "castellan quorum recover --config FILE --yes"
+RECOVER = "castellan quorum recover --config FILE"
 
 
 class WithheldVote(unittest.TestCase):

@@ -35,7 +35,7 @@ class LostQuorum(unittest.TestCase):
         """Steps 2 to 4."""
         survivor = self.survivor
         self.assertIn(
-            str(survivor.data), PAGE.run("compare", {"/var/lib/kafka/metadata /mnt/rescued/metadata": survivor.data})
+            str(survivor.data), PAGE.run("rescued", {"/var/lib/kafka/metadata /mnt/rescued/metadata": survivor.data})
         )
         for flag in ("--dry-run", "--yes"):
             PAGE.run(f"controller.properties {flag}", {"controller.properties": survivor.write_properties()})
@@ -51,7 +51,8 @@ class LostQuorum(unittest.TestCase):
             PAGE.run("format", {"CLUSTER_ID": CLUSTER_ID, "new-controller.properties": node.write_properties()})
         start(*nodes)
         for node in nodes:
-            PAGE.run("add-controller", {**controller, "new-controller.properties": node.write_properties()})
+            values = {**controller, "new-controller.properties": node.write_properties()}
+            PAGE.run("new-controller.properties add-controller", values)
         self.assertIn("Follower", PAGE.run("describe --replication", controller))
 
     def finish(self):

@@ -12,7 +12,6 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.node import wait_until
 from lib.paths import castellan_binary
-from lib.quorum import offline_command
 from lib.runbook import Records, Runbook, SeparateRoles
 
 WAIT = "waits for an operator, because broker 102"
@@ -33,7 +32,11 @@ class StrayWaits(unittest.TestCase):
         self.records.wait_for_isr(self.leader)
 
     def mark_follower(self):
-        self.assertEqual(offline_command(self.follower, "drop-metadata", "--yes", "--replace-replicas").returncode, 0)
+        self.mark(self.follower)
+
+    def mark(self, broker):
+        for folder in broker.data.glob("orders-*"):
+            (folder / "castellan.lost-history").touch()
 
     def make_stray(self, digit):
         """Does what a start with the wrong metadata log does."""
@@ -171,7 +174,7 @@ class StrayWaits(unittest.TestCase):
         self.follower.restart()
         self.quorum.wait_for_log("That can be the wrong choice after a loss of metadata")
         self.leader.stop()
-        self.assertEqual(offline_command(self.leader, "drop-metadata", "--yes", "--replace-replicas").returncode, 0)
+        self.mark(self.leader)
         self.leader.start()
         self.records.assert_all_served()
 

@@ -82,7 +82,7 @@ class MetadataLog(WaitCase):
         node = self.stopped_node()
         backup = (node.data / LOG).rename(node.folder / "backup")
         self.assert_exits(node)
-        self.assert_finds(node, "error lost-metadata", LOG, "Restore the folder")
+        self.assert_finds(node, "error lost-metadata", LOG, "recover --config FILE --from DIR", "restore the folder")
         backup.rename(node.data / LOG)
         self.assert_has_topics(node.start(), "orders")
 

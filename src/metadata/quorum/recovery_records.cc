@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "metadata/quorum/lost_brokers.h"
+#include "metadata/quorum/recovery_records.h"
 
 #include "metadata/controller/broker_changes.h"
 #include "metadata/controller/controller.h"
@@ -13,9 +13,12 @@ namespace castellan::quorum {
 
 namespace {
 
-class LostBrokers {
+// No cluster gives out so many ids between two copies of its metadata.
+constexpr int64_t producer_ids_skipped = int64_t{1} << 32;
+
+class RecoveryRecords {
  public:
-  LostBrokers(const RecoveryPlan& plan, Offset base, WallTime now)
+  RecoveryRecords(const RecoveryPlan& plan, Offset base, WallTime now)
       : plan_(plan), self_(plan.self.key.id), next_(base), now_(now) {}
 
   Result<void> read(io::FileSystem& files, const MetadataDirectory& directory) {
@@ -28,9 +31,53 @@ class LostBrokers {
     return {};
   }
 
-  Result<Bytes> fence() {
-    // The next controller aborts an open transaction, with everything that is appended to it.
-    if (replay_.in_transaction()) return Bytes{};
+  Result<Bytes> make() {
+    if (replay_.stable().empty()) return Bytes{};  // The next controller begins with the bootstrap records.
+    image::MetadataRecords first;
+    if (replay_.in_transaction()) controller::add(first, wire::AbortTransactionRecord{.reason = "Quorum recovery"});
+    controller::add(first, record_that_skips_producer_ids());
+    TRY_VOID(append(first));
+    if (plan_.are_other_voters_lost && plan_.server) TRY_VOID(fence_lost_brokers());
+    if (!plan_.keeps_isr) TRY_VOID(append(records_that_start_comparisons()));
+    return std::move(batches_);
+  }
+
+ private:
+  // The clock keeps two recoveries from the same log apart. Its microseconds grow faster than any cluster's ids.
+  wire::ProducerIdsRecord record_that_skips_producer_ids() const {
+    const int64_t known = std::max(replay_.tip().next_producer_id, plan_.rebuild ? plan_.rebuild->next_producer_id : 0);
+    const int64_t skipped = std::min(known, INT64_MAX - producer_ids_skipped) + producer_ids_skipped;
+    return {.broker_id = -1, .broker_epoch = -1, .next_producer_id = std::max(skipped, now_.milliseconds * 1000)};
+  }
+
+  bool has_logs_to_compare(const image::Partition& partition) const {
+    const auto may_survive = [this](NodeId id) {
+      return id != self_ && !(plan_.are_other_voters_lost && plan_.voters_before.find(id));
+    };
+    return partition.replicas().size() > 1 && std::ranges::any_of(partition.replicas(), may_survive);
+  }
+
+  image::MetadataRecords records_that_start_comparisons() const {
+    const image::Image& tip = replay_.tip();
+    image::MetadataRecords records;
+    for (const auto& [id, topic] : tip.topics.by_id) {
+      for (const auto& [index, partition] : topic.partitions) {
+        if (!has_logs_to_compare(partition)) continue;
+        wire::PartitionChangeRecord change{.partition_id = index, .topic_id = id.value};
+        change.isr.emplace();
+        change.leader_recovery_state = static_cast<int8_t>(image::LeaderRecoveryState::RECOVERING);
+        if (partition.leader() != no_node) change.leader = no_node.value;
+        if (!partition.elr().empty()) change.eligible_leader_replicas.emplace();
+        if (!partition.last_known_elr().empty()) change.last_known_elr.emplace();
+        controller::add(records, std::move(change),
+                        tip.features.version_or_minimum().partition_change_record_version());
+      }
+    }
+    return records;
+  }
+
+  Result<void> fence_lost_brokers() {
+    const Offset start = next_;
     controller::Controller controller({.node_id = self_, .server = plan_.server}, 0);
     for (const auto& [id, voter] : plan_.voters_before) {
       const image::BrokerRegistration* broker = replay_.tip().cluster.broker(id);
@@ -47,11 +94,9 @@ class LostBrokers {
       }
       TRY_VOID(append(result.records));
     }
-    if (!batches_.empty()) TRY_VOID(append(records_that_restore_survivor()));
-    return std::move(batches_);
+    return next_ > start ? append(records_that_restore_survivor()) : Result<void>{};
   }
 
- private:
   // A survivor that led the quorum has written its own shutdown when it was stopped, and has left each ISR by that.
   // No majority committed those records, but the recovery does.
   image::MetadataRecords records_that_restore_survivor() const {
@@ -103,11 +148,11 @@ class LostBrokers {
 
 }  // namespace
 
-Result<Bytes> batches_that_fence_lost_brokers(io::FileSystem& files, const MetadataDirectory& directory,
-                                              const RecoveryPlan& plan, Offset base, WallTime now) {
-  LostBrokers lost(plan, base, now);
-  TRY_VOID(lost.read(files, directory));
-  return lost.fence();
+Result<Bytes> make_recovery_batches(io::FileSystem& files, const MetadataDirectory& directory, const RecoveryPlan& plan,
+                                    Offset base, WallTime now) {
+  RecoveryRecords records(plan, base, now);
+  TRY_VOID(records.read(files, directory));
+  return records.make();
 }
 
 }  // namespace castellan::quorum

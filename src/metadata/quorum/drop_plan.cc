@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "metadata/quorum/drop_plan.h"
+
+#include "metadata/quorum/drop_metadata.h"
+#include "metadata/quorum/dropped_epochs.h"
+#include "metadata/quorum/recovery_epoch.h"
+#include "metadata/raft/rebuild_advice.h"
+
+namespace castellan::quorum {
+namespace {
+
+bool has_changed_partition(const image::Image& before, const image::Image& after) {
+  bool has_changed = false;
+  image::diff_partitions(
+      before.topics, after.topics, [&](const auto& /*topic*/, const auto& /*key*/, const auto* old, const auto* now) {
+        has_changed |=
+            old && now &&
+            (old->leader_epoch() != now->leader_epoch() || !std::ranges::is_permutation(old->isr(), now->isr()) ||
+             !std::ranges::is_permutation(old->replicas(), now->replicas()));
+      });
+  return has_changed;
+}
+
+// The quorum may lack all that has happened to a partition since its creation.
+bool has_partition_with_history(const image::Image& image) {
+  for (const auto& [id, topic] : image.topics.by_id) {
+    for (const auto& [index, partition] : topic.partitions) {
+      if (partition.leader_epoch().value > 0 || partition.isr().size() < partition.replicas().size() ||
+          (partition.partition_epoch() > 0 && partition.replicas().size() > 1))
+        return true;
+    }
+  }
+  return false;
+}
+
+std::unexpected<Error> refuse_drop(const DropPlan& plan, bool is_whole_log) {
+  return fail(ErrorCode::INVALID_REQUEST,
+              "the quorum {} producer ids or changes of partitions, and was not recovered since this node got them. It "
+              "would give those ids out again, or elect outdated replicas. Nothing was changed.\n{}{}.{} To give the "
+              "changes up, rebuild the quorum from a controller's log instead, and start this node once",
+              is_whole_log ? "may lack this node's" : "lacks", plan.text(), raft::rebuild_advice,
+              is_whole_log ? " If this node's message names --from-offset, add that option." : "");
+}
+
+}  // namespace
+
+std::string DropPlan::text() const {
+  const std::string list = changes.empty() ? "" : "These changes are given up, unless the leader has them:\n";
+  return list + change_lines(changes) + strays_text(strays);
+}
+
+Result<DropPlan> plan_drop(io::FileSystem& files, const Survey& survey, const DropOptions& options) {
+  if (options.from) TRY_VOID(check_tail_start(files, survey, *options.from));
+  const auto log = read_stored_log(files, survey);
+  if (!log && (options.from || log.error().code == ErrorCode::KAFKA_STORAGE_ERROR)) return unexpected(log.error());
+  if (!log) return DropPlan{.changes = {{.text = "All that this log has. " + log.error().message}}};
+
+  DropPlan plan;
+  image::Image before;
+  if (options.from) {
+    TRY(before, read_image_before(files, *log, *options.from));
+    plan.changes = list_changes(log->tail(*options.from), log->image, before);
+  } else if (log->start().value == 0) {
+    plan.changes = list_changes(log->batches, log->image, before);
+  } else {
+    plan.changes = list_differences(log->image, before);
+  }
+  std::ranges::move(list_changes(log->after_damage, log->image, log->image), std::back_inserter(plan.changes));
+
+  const bool is_recovered = has_recovery_between(survey.end.epoch, survey.highest_epoch);
+  const bool is_damaged = !survey.damage.empty() || survey.has_damaged_file;
+  if (options.log_dirs.empty() || (is_damaged && !options.from && !is_recovered)) return plan;
+  const bool needs_recovery =
+      log->image.next_producer_id != before.next_producer_id ||
+      (options.from ? has_changed_partition(before, log->image) : has_partition_with_history(log->image));
+  if (needs_recovery && !is_recovered) return refuse_drop(plan, !options.from);
+  const DroppedEpochs epochs =
+      options.from ? epochs_begun_by(log->tail(*options.from), before) : epochs_begun_after_creation(*log);
+  TRY(plan.strays, find_folders_with_epochs(files, options.log_dirs, epochs));
+  return plan;
+}
+
+}  // namespace castellan::quorum

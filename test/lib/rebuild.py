@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""The procedures of doc/operations/runbooks/lost-quorum.md, with the page's own commands."""
+
+import re
+import shutil
+import tempfile
+from collections.abc import Sequence
+from pathlib import Path
+
+from lib.node import Node, wait_until
+from lib.restore import named_options, starts
+from lib.runbook import Runbook
+
+PAGE = Runbook("lost-quorum")
+
+
+def kill_all(nodes: Sequence[Node]) -> None:
+    """No node notices the end of another one."""
+    running = [node for node in nodes if node.running()]
+    for node in running:
+        node.pause()
+    for node in running:
+        node.kill()
+
+
+def compare(controller: Node, others: Sequence[Node]) -> str:
+    """Returns what `compare` prints for the controller and copies of the other nodes' logs."""
+    copies = Path(tempfile.mkdtemp(dir=controller.folder))
+    for node in others:
+        shutil.copytree(node.data / "__cluster_metadata-0", copies / f"node-{node.properties['node.id']}")
+    return PAGE.run("/mnt/copies", {"/var/lib/kafka/metadata": controller.data, "/mnt/copies": copies})
+
+
+def longest_log(compared: str) -> str:
+    found = re.search(r"The longest log: (.*) \(ends", compared)
+    assert found, compared
+    return found[1].split(", ")[0]
+
+
+def recover_from(controller: Node, source: object) -> str:
+    values = {"controller.properties": controller.write_properties(), "LONGEST": source}
+    PAGE.run("LONGEST --dry-run", values)
+    return PAGE.run("LONGEST --yes", values)
+
+
+def rebuild(controller: Node, nodes: Sequence[Node]) -> None:
+    """Runs steps 1 to 3, and starts the controller."""
+    kill_all(nodes)
+    recover_from(controller, longest_log(compare(controller, [node for node in nodes if node is not controller])))
+    controller.start()
+
+
+def named_offset(node: Node) -> str:
+    option, offset = named_options(node)
+    assert option == "--from-offset"
+    return offset
+
+
+def bring_back(other: Node, leader: Node) -> None:
+    """Runs step 5 for one controller."""
+
+    def has_joined() -> bool:
+        return "is no voter" in other.log_text()[start:]
+
+    start = len(other.log_text())
+    other.start(wait=False)
+    while wait_until(lambda: has_joined() or not other.running(), 60, other.log_tail) and not other.running():
+        values = {"other.properties": other.write_properties(), "OFFSET": named_offset(other)}
+        PAGE.run("other.properties --from-offset", values)
+        other.start(wait=False)
+    address = f"127.0.0.1:{leader.controller_port}"
+    PAGE.run("other.properties add-controller", {"HOST:PORT": address, "other.properties": other.write_properties()})
+
+
+def join_later(node: Node) -> str:
+    """Starts a node that is found later, and gives up its changes. Returns what the dry runs have shown."""
+    shown = ""
+    # If both histories have used an epoch of the quorum, a message lists only the changes from that epoch on.
+    for _ in range(5):
+        if starts(node):
+            return shown
+        values = {"server.properties": node.write_properties(), "OFFSET": named_offset(node)}
+        shown += PAGE.run("server.properties --from-offset OFFSET --dry-run", values)
+        PAGE.run("server.properties --from-offset OFFSET --yes", values)
+    raise AssertionError(node.log_tail())
