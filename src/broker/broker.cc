@@ -30,10 +30,10 @@
 #include "replica/fetcher/replication.h"
 #include "metadata/authorizer/authorizer.h"
 #include "replica/manager/maintenance/compaction.h"
-#include "replica/manager/directories/directory_balancer.h"
+#include "replica/manager/moves/directory_balancer.h"
 #include "replica/manager/maintenance/maintenance.h"
 #include "replica/manager/replica_manager.h"
-#include "replica/manager/recovery/scrub.h"
+#include "replica/manager/maintenance/scrub.h"
 #include "broker/client_metrics/client_metrics.h"
 
 namespace castellan::broker {

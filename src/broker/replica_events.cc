@@ -9,10 +9,10 @@
 #include "common/base/check.h"
 #include "coordinator/service/runtime.h"
 #include "replica/fetcher/replication.h"
-#include "replica/manager/directories/directory_moves.h"
 #include "replica/manager/maintenance/compaction.h"
 #include "replica/manager/maintenance/maintenance.h"
-#include "replica/manager/recovery/scrub.h"
+#include "replica/manager/maintenance/scrub.h"
+#include "replica/manager/moves/directory_moves.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {

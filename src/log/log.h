@@ -109,13 +109,12 @@ class Log {
   int64_t last_stable_offset() const { return parts_.last_stable_offset(); }  // min(high watermark, first open transaction)
   // Clipped to [log start, log end].
   void set_high_watermark(int64_t offset);
-  // A truncation treats the offsets below as committed, also above the high watermark (log/maybe_committed.h).
-  int64_t maybe_committed_end() const { return parts_.maybe_committed_end.offset(); }
-  bool has_unwritten_maybe_committed_end() const { return !parts_.maybe_committed_end.is_written(); }
-  // Raises that offset to the end of what earlier processes wrote, because the stored high watermark may be lost.
-  void distrust_stored_high_watermark();
-  // Takes over what `original`, which has the same records, knows about their commit. After an error this log must not replace it.
-  Result<void> take_commit_state(const Log& original);
+  // Returns the end of the records that a truncation keeps as committed ones although they are above the high watermark, or 0.
+  int64_t maybe_committed_end() const { return parts_.trusts_stored_high_watermark || parts_.inherited_end <= high_watermark() ? 0 : parts_.inherited_end; }
+  // Says whether the stored high watermark may be lost. All records of earlier processes may then be committed.
+  void trust_stored_high_watermark(bool trusts) { parts_.trusts_stored_high_watermark = trusts; }
+  // Takes over what `original`, which has the same records, knows about their commit.
+  void take_commit_state(const Log& original);
 
   // --- append
   // Validated batches of a leader: offsets are assigned from the log's end and patched into `batches`, as the epoch is.
@@ -232,9 +231,9 @@ Result<std::optional<TimestampOffset>> offset_for_timestamp(Log& log, int64_t ti
 Result<std::optional<TimestampOffset>> offset_of_max_timestamp(Log& log);
 
 // --- log_flush.cc
-// A sealed segment, or a truncation, is not synced yet. Or the disk has refused the file of log/maybe_committed.h.
+// A sealed segment, or a truncation, is not synced yet.
 inline bool needs_background_flush(const Log& log) {
-  return log.recovery_point() < log.segments().active_offset() || log.has_unsynced_change() || log.has_unwritten_maybe_committed_end();
+  return log.recovery_point() < log.segments().active_offset() || log.has_unsynced_change();
 }
 // The next piece of the active segment that appends have filled, each once; without a file when there is none.
 FetchData take_filled_piece(Log& log);

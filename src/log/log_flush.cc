@@ -33,7 +33,6 @@ FlushTask Log::begin_flush() {
   task.sync_.files = folder().take_unsynced_files();
   note(parts_.snapshots.add_to(task.sync_));
   note(parts_.epochs.add_to(task.sync_));
-  note(parts_.maybe_committed_end.write());
   task.sync_.includes_folder |= folder().take_changed_names();
   for (auto segment = segments.holding(recovery_point() - 1); segment != segments.end() && !parts_.is_unchanged_since_clean_stop; ++segment) {
     // The active segment's indexes wait until it is sealed: a crash before that has them rebuilt anyway.
@@ -85,7 +84,7 @@ Result<void> Log::flush() { return run_flush(begin_flush()); }
 OpenOptions Log::recovery_options(WallTime now) const {
   return {.recovery_point = recovery_point(), .log_start_offset = log_start_offset(), .high_watermark = high_watermark(), .now = now,
           .was_compacted = parts_.integrity.was_compacted(), .is_reopened = true,
-          .inherited_end = parts_.inherited_end, .maybe_committed_end = maybe_committed_end(),
+          .inherited_end = parts_.inherited_end, .trusts_stored_high_watermark = parts_.trusts_stored_high_watermark,
           .has_unsynced_truncation = parts_.has_unsynced_truncation, .rewrite_unsynced = parts_.folder.sync_failed()};
 }
 

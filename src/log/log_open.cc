@@ -15,20 +15,6 @@
 
 namespace castellan::log {
 
-namespace {
-
-void restore_maybe_committed_end(LogParts& log, std::span<const io::DirectoryEntry> entries,
-                                 const OpenOptions& options) {
-  log.maybe_committed_end.load(entries);
-  const int64_t known = std::max(log.maybe_committed_end.offset(), options.maybe_committed_end);
-  const int64_t end = std::min(known, log.segments.end_offset());
-  // The high watermark of a reopened log comes from memory, and may not be in the checkpoint yet.
-  const bool is_checkpointed = !options.is_reopened && log.high_watermark >= end;
-  log.maybe_committed_end.set(is_checkpointed ? 0 : end);
-}
-
-}  // namespace
-
 Result<std::unique_ptr<Log>> Log::open(io::FileSystem& files, std::string directory, const LogConfig& config,
                                        const OpenOptions& options) {
   if (options.listing.empty()) TRY_VOID(files.make_directories(directory));
@@ -66,7 +52,7 @@ Result<void> Log::recover(const OpenOptions& options) {
   }
   if (log_end_offset() < options.known_end) lost_end_ = options.known_end;
   TRY_VOID(recovery.finish());
-  restore_maybe_committed_end(parts_, entries, options);
+  trust_stored_high_watermark(options.trusts_stored_high_watermark);
   // If the flush fails, the marks stay, and the next open does the same work again.
   if ((has_lost_end || plan.rebuild_from || !findings.old_marks.empty()) && flush()) {
     for (const int64_t base : findings.rescans)

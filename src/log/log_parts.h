@@ -16,7 +16,6 @@
 #include "log/config.h"
 #include "log/epoch_file.h"
 #include "log/integrity/integrity.h"
-#include "log/maybe_committed.h"
 #include "log/producers/producer_snapshots.h"
 
 namespace castellan::log {
@@ -52,7 +51,7 @@ struct LogParts {
   int64_t recovery_point = 0;  // All offsets below are synced.
   // An earlier process wrote the offsets below. Its high watermark may have been higher than its checkpoint.
   int64_t inherited_end = 0;
-  MaybeCommittedEnd maybe_committed_end{folder};
+  bool trusts_stored_high_watermark = true;
   std::optional<Error> failed;
   bool is_unchanged_since_clean_stop = false;  // All that a close writes is on disk already.
   // See sync_truncation in log/truncation.h. The metadata log's owner flushes before it appends, and never sets it.

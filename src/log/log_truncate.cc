@@ -41,15 +41,9 @@ Keep Log::what_to_keep_from(int64_t offset) const {
   return offset < parts_.inherited_end ? Keep::for_some_days : Keep::nothing;
 }
 
-void Log::distrust_stored_high_watermark() {
-  if (parts_.inherited_end > std::max(high_watermark(), maybe_committed_end())) parts_.maybe_committed_end.set(parts_.inherited_end);
-}
-
-Result<void> Log::take_commit_state(const Log& original) {
+void Log::take_commit_state(const Log& original) {
   set_high_watermark(original.high_watermark());
   parts_.inherited_end = std::min(original.parts_.inherited_end, log_end_offset());
-  parts_.maybe_committed_end.set(std::min(original.maybe_committed_end(), log_end_offset()));
-  return parts_.maybe_committed_end.write();
 }
 
 Result<bool> Log::truncate_to(int64_t offset, WallTime now) {
@@ -109,7 +103,6 @@ Result<void> Log::truncate_files(int64_t offset, Keep keep, WallTime now) {
   if (kept.size() != aborted->size()) TRY_VOID(segment.write_aborted(std::move(kept)));
   parts_.segments.set_end_offset(end);
   parts_.inherited_end = std::min(parts_.inherited_end, end);
-  parts_.maybe_committed_end.set(std::min(maybe_committed_end(), end));
   TRY_VOID(epoch_file().keep_between(log_start_offset(), end));
   TRY_VOID(parts_.snapshots.remove_if([end](int64_t at) { return at > end; }));
   // The active segment has no digest that a repair could check.
@@ -124,7 +117,7 @@ Result<void> Log::truncate_files(int64_t offset, Keep keep, WallTime now) {
 
 TruncationCost Log::truncation_cost(int64_t offset) const {
   if (offset >= log_end_offset()) return TruncationCost::low;
-  if (cleaner_.is_swapping() || offset < std::max({high_watermark(), parts_.inherited_end, maybe_committed_end(), parts_.segments.active_offset()}))
+  if (cleaner_.is_swapping() || offset < std::max({high_watermark(), parts_.inherited_end, parts_.segments.active_offset()}))
     return TruncationCost::sync;
   uint64_t bytes = 0;
   for (auto segment = parts_.segments.last();; --segment) {
@@ -164,7 +157,6 @@ Result<void> Log::truncate_fully_and_start_at(int64_t offset) {
   parts_.segments.set_end_offset(offset);
   parts_.high_watermark = offset;
   parts_.inherited_end = 0;
-  parts_.maybe_committed_end.set(0);
   return {};
 }
 

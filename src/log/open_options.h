@@ -38,9 +38,9 @@ struct OpenOptions {
   bool was_compacted = false;
   // This process has had the log open, so no power failure has occurred since.
   bool is_reopened = false;
-  // A reopened log takes over these two offsets of LogParts.
+  // A reopened log takes over these two fields of LogParts.
   int64_t inherited_end = 0;
-  int64_t maybe_committed_end = 0;
+  bool trusts_stored_high_watermark = true;
   // The last truncation may not be synced. A scan leaves that sync to the next flush.
   bool has_unsynced_truncation = false;
   // The folder is known to have held records.

@@ -33,19 +33,13 @@ struct Follower : Replica {
   void lose_high_watermark() {
     log.reset();
     start();
-    log->distrust_stored_high_watermark();
-  }
-  void refuse_maybe_committed_file() {
-    files.fail_when([](auto, const std::string& path) {
-      return path.ends_with(".maybe-committed") ? std::optional(ENOSPC) : std::nullopt;
-    });
+    log->trust_stored_high_watermark(false);
   }
   void reopen() {
     const OpenOptions reopened = log->recovery_options(now);
     log.reset();
     log = Log::open(files, directory, config, reopened).value();
   }
-  bool has_maybe_committed_file(int64_t end) { return files.exists(path(segment_file_name(end, ".maybe-committed"))); }
 
   std::vector<Bytes> batches;
 };
@@ -99,11 +93,10 @@ TEST(TruncatedFiles, a_reopened_log_still_keeps_records_above_an_old_checkpoint)
   EXPECT_EQ(follower.content(), follower.written_from(3));
 }
 
-TEST(TruncatedFiles, maybe_committed_records_never_expire_also_after_a_restart) {
+TEST(TruncatedFiles, maybe_committed_records_never_expire_also_in_a_reopened_log) {
   Follower follower;
   follower.lose_high_watermark();
-  follower.log.reset();
-  follower.start();
+  follower.reopen();
   ASSERT_TRUE(follower.log->truncate_to(3, follower.now));
   follower.expire_files();
   EXPECT_EQ(follower.content(), follower.written_from(3));
@@ -114,43 +107,13 @@ TEST(TruncatedFiles, records_that_replace_maybe_committed_ones_are_not_kept) {
   Follower follower;
   follower.lose_high_watermark();
   ASSERT_TRUE(follower.log->truncate_to(5, follower.now));
-  EXPECT_TRUE(follower.has_maybe_committed_file(5));
-  EXPECT_FALSE(follower.has_maybe_committed_file(6));
+  EXPECT_EQ(follower.log->maybe_committed_end(), 5);
   follower.data("g", "1");
   follower.log->set_high_watermark(4);
   ASSERT_TRUE(follower.log->truncate_to(5, follower.now));
   EXPECT_EQ(follower.content(), follower.written_from(5));
   ASSERT_TRUE(follower.log->truncate_fully_and_start_at(2));
-  EXPECT_FALSE(follower.has_maybe_committed_file(5));
-}
-
-TEST(TruncatedFiles, only_a_stored_high_watermark_removes_the_maybe_committed_file) {
-  Follower follower;
-  follower.lose_high_watermark();
-  follower.log->set_high_watermark(6);
-  follower.reopen();
-  EXPECT_TRUE(follower.has_maybe_committed_file(6));
-  follower.stop();
-  follower.start();
-  EXPECT_FALSE(follower.has_maybe_committed_file(6));
-}
-
-TEST(TruncatedFiles, a_refused_maybe_committed_file_is_written_by_the_next_flush_close_or_reopen) {
-  for (const std::string_view step : {"flush", "close", "reopen"}) {
-    Follower follower;
-    follower.options.recovery_point = 6;
-    follower.refuse_maybe_committed_file();
-    follower.lose_high_watermark();
-    EXPECT_TRUE(follower.log->folder().take_notices().back().text.contains("next flush tries again"));
-    EXPECT_EQ(follower.log->maybe_committed_end(), 6);
-    EXPECT_TRUE(needs_background_flush(*follower.log));
-    EXPECT_FALSE(follower.log->flush());
-    follower.files.fail_when({});
-    if (step == "reopen") follower.reopen();
-    else EXPECT_TRUE(step == "flush" ? follower.log->flush() : follower.log->close());
-    EXPECT_TRUE(follower.has_maybe_committed_file(6)) << step;
-    EXPECT_FALSE(needs_background_flush(*follower.log)) << step;
-  }
+  EXPECT_EQ(follower.log->maybe_committed_end(), 0);
 }
 
 TEST(TruncatedFiles, a_copy_keeps_the_records_above_an_old_checkpoint_of_its_original) {
@@ -158,17 +121,9 @@ TEST(TruncatedFiles, a_copy_keeps_the_records_above_an_old_checkpoint_of_its_ori
   original.log.reset();
   original.start();
   Follower copy;
-  ASSERT_TRUE(copy.log->take_commit_state(*original.log));
+  copy.log->take_commit_state(*original.log);
   ASSERT_TRUE(copy.log->truncate_to(5, copy.now));
   EXPECT_EQ(copy.content(), copy.written_from(5));
-}
-
-TEST(TruncatedFiles, a_copy_without_the_maybe_committed_file_must_not_replace_its_original) {
-  Follower original;
-  original.lose_high_watermark();
-  Follower copy;
-  copy.refuse_maybe_committed_file();
-  EXPECT_FALSE(copy.log->take_commit_state(*original.log));
 }
 
 TEST(TruncatedFiles, a_second_truncation_at_the_same_time_replaces_no_file) {

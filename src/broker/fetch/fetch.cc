@@ -9,7 +9,6 @@
 #include "replica/fetcher/closest_replica.h"
 #include "replica/fetcher/replication.h"
 #include "replica/manager/partitions/cold_reads.h"
-#include "replica/manager/recovery/archive_wait.h"
 #include "replica/manager/recovery/failed_sends.h"
 #include "replica/manager/recovery/gap_copying.h"
 #include "replica/manager/replica_manager.h"

@@ -12,7 +12,7 @@
 #include "common/logging/audit.h"
 #include "protocol/wire/messages/alter_replica_log_dirs_request.h"
 #include "protocol/wire/messages/alter_replica_log_dirs_response.h"
-#include "replica/manager/directories/directory_moves.h"
+#include "replica/manager/moves/directory_moves.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {

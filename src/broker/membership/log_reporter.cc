@@ -64,13 +64,11 @@ void LogReporter::add_report(const TopicIdPartition& id, std::vector<wire::LogRe
   const store::Partition* partition = broker_.partitions().hosted(id);
   if (!partition || partition->leader() != no_node) return;
   // The resignation of a replica without its folder would end an election that this report had caused.
-  const bool is_resigning = partition->replica().folder() == store::Replica::Folder::lost &&
+  const bool is_resigning = partition->replica().folder() == store::FolderState::lost &&
                             partition->replica().has_resigned() &&
                             !partition->metadata().directory_of(broker_.node_id()).value.is_reserved();
   if (is_resigning) return;
   wire::LogReport& report = reports.emplace_back(report_log(partition->replica(), outline_of_log(*partition)));
-  report.history.is_lost = partition->has_lost_history();
-  report.history.has_stray = broker_.partitions().logs().has_unreplaced_stray(*partition);
   report.partition = id;
   report.leader_epoch = partition->leader_epoch();
 }

@@ -8,7 +8,7 @@
 #include "broker/testing/test_broker.h"
 #include "broker/testing/test_requests.h"
 #include "log/damage_testing.h"
-#include "replica/manager/directories/directory_moves.h"
+#include "replica/manager/moves/directory_moves.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "replica/manager/directories/directory_moves.h"
+#include "replica/manager/moves/directory_moves.h"
 
 #include <gtest/gtest.h>
 
@@ -297,20 +297,6 @@ TEST_F(DirectoryMoves, a_recovery_point_that_the_old_directory_cannot_store_no_l
   wait_until_moved();
   test_->pass(std::chrono::seconds(1));
   EXPECT_EQ(append(), ErrorCode::NONE);
-}
-
-TEST_F(DirectoryMoves, the_copy_keeps_the_mark_of_a_lost_history) {
-  begin();
-  test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = partition().id().topic.value, .leader = -1},
-               0);
-  test_->publish();
-  ASSERT_TRUE(disk_->replace_file(io::join(from_ + "/t-0", log::lost_history_mark), {}).has_value());
-  restart_after_kill();
-  const auto id = test_->image.topics.by_name("t")->id;
-  ASSERT_EQ(move("t", to_), ErrorCode::NONE);
-  const store::Partition& replica = *test_->broker->partitions().hosted({id, 0});
-  for (int i = 0; i < 100 && replica.directory() == from_; ++i) test_->pass(std::chrono::seconds(10));
-  EXPECT_TRUE(disk_->exists(io::join(to_ + "/t-0", log::lost_history_mark)));
 }
 
 }  // namespace directory_moves_test

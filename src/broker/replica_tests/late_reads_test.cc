@@ -13,8 +13,8 @@
 #include "log/directory/meta_properties.h"
 #include "log/segment.h"
 #include "protocol/record/control.h"
-#include "replica/manager/directories/directory_moves.h"
 #include "replica/manager/lifecycle/log_reopener.h"
+#include "replica/manager/moves/directory_moves.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {

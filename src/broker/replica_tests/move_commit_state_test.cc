@@ -4,7 +4,7 @@
 // A move between log directories takes the stored high watermark and the .maybe-committed file along.
 
 #include "broker/testing/test_moves.h"
-#include "replica/manager/directories/directory_moves.h"
+#include "replica/manager/moves/directory_moves.h"
 
 namespace castellan::broker {
 namespace move_commit_state_test {
@@ -60,22 +60,20 @@ class MovesOfMaybeCommittedRecords : public move_tests::MoveFixture {
     ASSERT_EQ(replica_->directory(), to_);
   }
 
-  const std::string file_ = "/t-0/00000000000000000002.maybe-committed";
+  const std::string file_ = "/t-0/castellan.records-lost";
   const store::Partition* replica_ = nullptr;
 };
 
-TEST_F(MovesOfMaybeCommittedRecords, fail_until_the_copy_can_have_the_file) {
-  disk_->fail_when(
-      [&](auto, const std::string& path) { return path == to_ + file_ ? std::optional(ENOSPC) : std::nullopt; });
-  move("t", to_);
-  test_->pass(std::chrono::seconds(10));
-  ASSERT_EQ(replica_->directory(), from_);
-  disk_->fail_when(nullptr);
+TEST_F(MovesOfMaybeCommittedRecords, give_the_copy_the_state_of_the_original) {
   finish_move();
+  test_->pass(std::chrono::seconds(1));
+  EXPECT_EQ(replica_->log()->maybe_committed_end(), 2);
+  disk_->crash();
   EXPECT_TRUE(disk_->exists(to_ + file_));
+  EXPECT_FALSE(disk_->exists(to_ + "/t-0/castellan.incomplete-copy"));
 }
 
-TEST_F(MovesOfMaybeCommittedRecords, sync_the_file_before_the_original_is_gone) {
+TEST_F(MovesOfMaybeCommittedRecords, keep_that_state_through_a_power_failure_after_the_original_is_gone) {
   bool is_original_gone = false;
   disk_->fail_when([&](Operation operation, const std::string& path) {
     is_original_gone |= operation == Operation::rename && path == from_ + "/t-0";
@@ -86,6 +84,9 @@ TEST_F(MovesOfMaybeCommittedRecords, sync_the_file_before_the_original_is_gone) 
   disk_->fail_when(nullptr);
   disk_->crash();
   ASSERT_FALSE(disk_->exists(from_ + "/t-0"));
+  const TopicIdPartition id = replica_->id();
+  restart_after_kill();
+  EXPECT_EQ(test_->broker->partitions().hosted(id)->log()->maybe_committed_end(), 2);
   EXPECT_TRUE(disk_->exists(to_ + file_));
 }
 

@@ -26,57 +26,37 @@ TEST_F(Strays, that_of_a_topic_whose_name_is_used_again_is_removed) {
   test_->produce("t", 1);
 }
 
-TEST_F(Strays, that_of_a_replica_that_was_reassigned_is_removed) {
+// After a restore of the metadata, that record can be older than the folder.
+TEST_F(Strays, that_of_a_replica_that_was_reassigned_is_kept) {
   log(partition_on(1));
   log_reassignment_to(2);
   start_with_partition_on_broker_2();
+  EXPECT_TRUE(is_kept_after_the_delay());
+}
+
+TEST_F(Strays, one_that_was_kept_is_removed_when_its_topic_is_deleted) {
+  log(wire::RemoveTopicRecord{.topic_id = topic_});
+  TestBroker::must(disk_->replace_file("/data/t-0/castellan.kept", {}));
+  start_with_partition_on_broker_2();
+  EXPECT_TRUE(is_kept_after_the_delay());
+  test_->delete_topic(TopicId{topic_});
   EXPECT_FALSE(is_kept_after_the_delay());
 }
 
-TEST_F(Strays, that_of_a_replica_that_was_reassigned_delays_no_election_if_the_replica_returns) {
-  log(partition_on(1));
-  log_reassignment_to(2);
-  start_with_partition_on_broker_2();
-  test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .replicas = {{2, 1}}}, 0);
-  test_->publish();
-  auto& partitions = test_->broker->partitions();
-  EXPECT_EQ(strays(), 1U);
-  EXPECT_FALSE(partitions.logs().has_unreplaced_stray(*partitions.hosted({TopicId{topic_}, 0})));
-}
-
-TEST_F(Strays, one_that_was_kept_outlasts_the_removal_of_a_later_replica) {
-  log(partition_on(2));
-  start_with_partition_on_broker_2();
-  log_reassignment_to(1);
-  log_reassignment_to(2);
-  start_with_partition_on_broker_2();
-  EXPECT_TRUE(is_kept_after_the_delay());
-}
-
-TEST_F(Strays, one_that_was_reassigned_after_an_unclean_election_is_kept) {
-  log(partition_on(1));
-  log(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .leader = 2, .leader_recovery_state = 1});
-  log_reassignment_to(2);
-  start_with_partition_on_broker_2();
-  EXPECT_TRUE(is_kept_after_the_delay());
-}
-
-TEST_F(Strays, one_that_was_reassigned_stays_in_place_at_a_later_start_during_a_reassignment) {
-  auto partition = partition_on(2);
-  partition.leader = -1;
-  const auto fill_image = [&] {
+TEST_F(Strays, a_running_broker_keeps_a_replica_that_one_record_overrules_and_reassigns) {
+  start([this] {
     test_->apply(wire::TopicRecord{.name = "t", .topic_id = topic_}, 0);
-    test_->apply(partition, 0);
-  };
-  start(fill_image);
-  partition.replicas = {2, 1, 3};
-  partition.adding_replicas = {3};  // A second reassignment does not list the replicas that the first one has added.
-  for (int starts = 0; starts < 2; ++starts) {
-    start(fill_image);
-    auto& partitions = test_->broker->partitions();
-    EXPECT_EQ(strays(), 1U);
-    EXPECT_TRUE(partitions.logs().has_unreplaced_stray(*partitions.hosted({TopicId{topic_}, 0})));
-  }
+    test_->apply(partition_on(1), 0);
+  });
+  test_->apply(wire::PartitionChangeRecord{.partition_id = 0,
+                                           .topic_id = topic_,
+                                           .isr = std::vector{2},
+                                           .leader = 2,
+                                           .replicas = std::vector{2},
+                                           .leader_recovery_state = 1},
+               0);
+  test_->publish();
+  EXPECT_TRUE(is_kept_after_the_delay());
 }
 
 TEST_F(Strays, a_running_broker_keeps_a_replica_that_one_image_overrules_and_reassigns) {
@@ -97,15 +77,6 @@ TEST_F(Strays, a_running_broker_keeps_a_replica_that_one_image_overrules_and_rea
   EXPECT_TRUE(is_kept_after_the_delay());
 }
 
-TEST_F(Strays, one_is_kept_if_its_partition_loses_its_leader_before_the_removal) {
-  log(partition_on(1));
-  log_reassignment_to(2);
-  start_with_partition_on_broker_2();
-  test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .leader = -1}, 0);
-  test_->publish();
-  EXPECT_TRUE(is_kept_after_the_delay());
-}
-
 TEST_F(Strays, one_is_removed_at_once_from_a_full_disk) {
   log(wire::RemoveTopicRecord{.topic_id = topic_});
   start();
@@ -119,13 +90,6 @@ TEST_F(Strays, one_is_removed_at_once_from_a_full_disk) {
 TEST_F(Strays, one_that_the_metadata_has_forgotten_is_kept) {
   log(wire::RemoveTopicRecord{.topic_id = Uuid{7, 7}});
   start();
-  EXPECT_TRUE(is_kept_after_the_delay());
-}
-
-TEST_F(Strays, one_whose_assignment_to_this_broker_was_lost_is_kept) {
-  log(partition_on(3));
-  log_reassignment_to(2);
-  start_with_partition_on_broker_2();
   EXPECT_TRUE(is_kept_after_the_delay());
 }
 

@@ -7,7 +7,7 @@
 
 #include "broker/testing/test_requests.h"
 #include "log/directory/meta_properties.h"
-#include "replica/manager/directories/directory_moves.h"
+#include "replica/manager/moves/directory_moves.h"
 
 namespace castellan::broker {
 

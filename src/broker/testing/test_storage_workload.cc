@@ -9,7 +9,7 @@
 #include "common/base/prng.h"
 #include "protocol/wire/messages/delete_records_request.h"
 #include "protocol/wire/messages/delete_records_response.h"
-#include "replica/manager/directories/directory_moves.h"
+#include "replica/manager/moves/directory_moves.h"
 
 namespace castellan::broker {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The fixture of the tests in which a folder becomes a stray, or a stray returns. One thread.
+// The fixture of the tests of a folder's state, and of the strays beside it. One thread.
 
 #pragma once
 
@@ -26,28 +26,18 @@ class StrayFixture : public testing::Test {
     before.produce("t", 1);
   }
 
-  void start_with_leader(int32_t leader, const std::vector<int32_t>& isr, const std::vector<int32_t>& adding = {}) {
-    test_.emplace(config::ConfigMap{}, disk_);
+  void start_with_leader(int32_t leader, const std::vector<int32_t>& isr) {
+    test_.emplace(settings_, disk_);
     test_->apply(wire::TopicRecord{.name = "t", .topic_id = topic_}, 0);
     test_->apply(wire::PartitionRecord{.partition_id = 0,
                                        .topic_id = topic_,
-                                       .replicas = {1, 2},
+                                       .replicas = replicas_,
                                        .isr = isr,
-                                       .adding_replicas = adding,
                                        .leader = leader,
                                        .leader_epoch = 1,
                                        .partition_epoch = 1},
                  0);
     test_->start();
-  }
-  // Renames the stray, because each test broker draws the same random names.
-  void restart_with_leader(int32_t leader, const std::vector<int32_t>& isr) {
-    test_.reset();
-    const auto entries = disk_->list("/data").value();
-    const auto stray = std::ranges::find_if(entries, is_stray);
-    ASSERT_NE(stray, entries.end());
-    TestBroker::must(disk_->rename(io::join("/data", stray->name), older_stray_));
-    start_with_leader(leader, isr);
   }
   void elect(int32_t leader) {
     test_->apply(
@@ -58,33 +48,26 @@ class StrayFixture : public testing::Test {
     test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .leader = no_leader}, 0);
     test_->publish();
   }
-  // Copies the folder with its mark, because the tool marks strays too.
-  void add_older_stray() {
-    TestBroker::must(disk_->make_directories(older_stray_));
-    const auto entries = disk_->list("/data/t-0").value();
-    for (const auto& entry : entries) {
-      const auto content = disk_->read_file(io::join("/data/t-0", entry.name)).value();
-      TestBroker::must(disk_->replace_file(io::join(older_stray_, entry.name), content));
-    }
-  }
+  void add_file(std::string_view name) { TestBroker::must(disk_->replace_file(io::join("/data/t-0", name), {})); }
+  bool has_file(std::string_view name) { return disk_->exists(io::join("/data/t-0", name)); }
   void fail_operation(io::MemoryFileSystem::Operation failing, std::string part) {
     disk_->fail_when([failing, part = std::move(part)](auto operation, const std::string& path) {
       return operation == failing && path.contains(part) ? std::optional(ENOSPC) : std::nullopt;
     });
   }
-  const store::Partition& replica() { return *test_->broker->partitions().hosted({TopicId{topic_}, 0}); }
+  store::Partition& replica() { return *test_->broker->partitions().hosted({TopicId{topic_}, 0}); }
   int64_t log_end() { return replica().offline() ? -1 : replica().log()->log_end_offset(); }
-  bool reports_stray() { return test_->broker->partitions().logs().has_unreplaced_stray(replica()); }
-  void expect_replaced() {
-    EXPECT_EQ(log_end(), 0);
-    EXPECT_FALSE(replica().has_lost_history() || disk_->exists(mark_));
-    const auto entries = disk_->list("/data").value();
-    EXPECT_EQ(std::ranges::count_if(entries, is_stray), 1);
+  store::FolderState state() { return replica().replica().folder(); }
+  int64_t count_strays() { return std::ranges::count_if(disk_->list("/data").value(), is_stray); }
+  // Truncates the log as a follower does. Returns whether its record is then kept as a committed one.
+  bool keeps_truncated_record() {
+    log::Log& log = *replica().log();
+    return log.truncate_to(0).value() && log.folder().take_kept_files().size() == 1;
   }
 
   std::shared_ptr<io::MemoryFileSystem> disk_ = std::make_shared<io::MemoryFileSystem>();
-  const std::string mark_ = "/data/t-0/castellan.lost-history";
-  const std::string older_stray_ = "/data/t-0.0123456789abcdef0123456789abcdef-stray";
+  config::ConfigMap settings_;
+  std::vector<int32_t> replicas_{1, 2};
   Uuid topic_;
   std::optional<TestBroker> test_;
 };

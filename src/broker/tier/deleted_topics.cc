@@ -3,9 +3,11 @@
 
 #include "broker/tier/deleted_topics.h"
 
+#include <ranges>
+
 #include "common/base/backoff.h"
 #include "common/logging/logger.h"
-#include "replica/manager/directories/deleted_replicas.h"
+#include "replica/manager/directories/removed_topics.h"
 
 namespace castellan::tier {
 
@@ -82,19 +84,20 @@ void DeletedTopics::search() {
   auto find_deleted = [&files = context.files, searched,
                        folder = io::join(context.static_server().metadata_log_dir, "__cluster_metadata-0"),
                        end = context.image().last_offset + 1] {
-    return store::find_deleted_replicas(files, folder, end, no_node, searched);
+    const auto topics = searched | std::views::transform(&TopicIdPartition::topic) | std::ranges::to<std::set>();
+    return store::find_removed_topics(files, folder, end, topics);
   };
   services_.completions.on_worker(std::move(find_deleted),
                                   std::bind_front(&DeletedTopics::on_searched, this, searched));
 }
 
 // The image may only be behind, so the search is repeated, ever more rarely.
-void DeletedTopics::on_searched(const std::set<TopicIdPartition>& searched, const std::set<TopicIdPartition>& deleted) {
+void DeletedTopics::on_searched(const std::set<TopicIdPartition>& searched, const std::set<TopicId>& deleted) {
   constexpr int searches_before_warning = 6;
   constexpr std::chrono::seconds first_pause{1}, max_pause{1 << 16};
   for (const TopicIdPartition& id : searched) {
     Topic& topic = topics_[id.topic];
-    topic.has_existed |= deleted.contains(id);
+    topic.has_existed |= deleted.contains(id.topic);
     topic.next_search = services_.context.now().monotonic + exponential_backoff(topic.searches, first_pause, max_pause);
     const auto& segments = services_.segments_of(id);
     if (!topic.has_existed && ++topic.searches >= searches_before_warning && !segments.empty()) {

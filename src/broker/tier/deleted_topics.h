@@ -50,7 +50,7 @@ class DeletedTopics {
   bool is_deleted(const TopicIdPartition& id);
   void load(const TopicIdPartition& id);
   void search();
-  void on_searched(const std::set<TopicIdPartition>& searched, const std::set<TopicIdPartition>& deleted);
+  void on_searched(const std::set<TopicIdPartition>& searched, const std::set<TopicId>& deleted);
 
   Services& services_;
   PersistentMap<TopicId, image::Topic> image_topics_;  // at the last on_image

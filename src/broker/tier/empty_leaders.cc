@@ -6,9 +6,9 @@
 #include "common/logging/logger.h"
 #include "protocol/record/control.h"
 #include "remote/catalog/log_start.h"
+#include "replica/manager/directories/folder_changes.h"
 #include "replica/manager/lifecycle/log_reopener.h"
 #include "replica/manager/recovery/archive_wait.h"
-#include "replica/manager/recovery/loss_mark.h"
 
 namespace castellan::tier {
 
@@ -140,7 +140,7 @@ Result<void> EmptyLeaders::install(Partition& leader, log::RemotePrefix prefix) 
       catalog::recorded_start(services_.segments_of(leader.id()), {epochs, prefix.log_start, prefix.end_offset});
   prefix.log_start = std::max({prefix.log_start, recorded, log.log_start_offset()});
   TRY_VOID(partitions.seal(leader));
-  store::mark_folder(services_.context, leader, store::Replica::Folder::shortened);
+  store::change_folder_state(services_.context, leader, store::FolderEvent::loss_found);
   if (log.segments().first_offset() != prefix.log_start || log.log_start_offset() != prefix.log_start ||
       log.log_end_offset() != prefix.log_start) {
     if (auto emptied = log.truncate_fully_and_start_at(prefix.log_start); !emptied) {

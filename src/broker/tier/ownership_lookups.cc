@@ -8,7 +8,6 @@
 #include "broker/tier/unknown_uploads.h"
 #include "common/base/saturating.h"
 #include "remote/objects/format/keys.h"
-#include "replica/manager/recovery/archive_wait.h"
 
 namespace castellan::tier {
 

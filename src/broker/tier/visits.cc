@@ -10,7 +10,6 @@
 #include "log/segment.h"
 #include "remote/catalog/retention.h"
 #include "replica/manager/partitions/cold_reads.h"
-#include "replica/manager/recovery/archive_wait.h"
 
 namespace castellan::tier {
 

@@ -36,7 +36,9 @@ bool is_partition_folder(const io::FileSystem& files, const std::string& folder)
 
 bool is_empty_folder(const io::FileSystem& files, const std::string& folder) {
   const auto entries = files.list(folder);
-  return entries && std::ranges::all_of(*entries, [](const auto& entry) { return entry.name == failed_sync_mark; });
+  return entries && std::ranges::all_of(*entries, [](const auto& entry) {
+           return entry.name == failed_sync_mark || entry.name == records_lost_mark;
+         });
 }
 
 Result<bool> has_never_had_records(io::FileSystem& files, const std::string& folder) {
@@ -50,6 +52,12 @@ Result<bool> has_never_had_records(io::FileSystem& files, const std::string& fol
   if (!file) return unexpected(file.error());
   const auto size = (*file)->size();
   return size && *size == 0;
+}
+
+bool may_have_had_records(io::FileSystem& files, const std::string& folder) {
+  const auto entries = files.list(folder);
+  if (!entries) return !io::is_not_found(entries.error());
+  return std::ranges::any_of(*entries, is_segment) && !has_never_had_records(files, folder).value_or(false);
 }
 
 }  // namespace castellan::log

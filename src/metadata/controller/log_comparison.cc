@@ -53,7 +53,6 @@ class LogComparison {
         best = unknown;
       }
     }
-    if (const Candidate* hidden = first_with_needed_stray()) return {Action::wait_for_operator, hidden->id};
     if (!best) return {};
     if (!best->is_electable) return {Action::wait, best->id};
     if (const Candidate* late = first({pending}); late && input_.waited < input_.timeout * timeouts_for_pending_report)
@@ -103,7 +102,7 @@ class LogComparison {
                [&](const Candidate& other) { return other.log.history.high_watermark > candidate.log.end.offset; });
   }
 
-  // A copy of an emptied log has no epoch, and release 1.0.0 reports none.
+  // A copy of an emptied log has no epoch.
   bool may_be_emptied_before(const Candidate& candidate, int32_t epoch) const {
     const auto& epochs = candidate.log.history.earlier_epochs;
     return &candidate != last_leader_ && candidate.log.end.last_epoch < 0 && candidate.log.end.offset > 0 &&
@@ -185,53 +184,17 @@ class LogComparison {
     return found == input_.candidates.end() ? nullptr : &*found;
   }
 
-  // A broker replaces a stray by a copy of a leader's log, so the last leader's log makes the stray unnecessary.
-  // A broker whose replica is offline has not made that choice.
-  const Candidate* first_with_needed_stray() const {
-    const auto found = std::ranges::find_if(input_.candidates, [this](const Candidate& each) {
-      return each.has_stray && (each.state == absent || !has_last_leaders_log());
-    });
-    return found == input_.candidates.end() ? nullptr : &*found;
-  }
-
   const Comparison& input_;
   const Candidate* last_leader_ = nullptr;
   int32_t highest_epoch_ = -1;
 };
 
-Verdict compare_as_one_history(const Comparison& comparison) {
+}  // namespace
+
+Verdict compare_logs(const Comparison& comparison) {
   // An unclean election does not wait long for a fenced log, so that log must not reorder those that can win.
   using enum LogComparison::Ranked;
   return LogComparison(comparison, comparison.mode == RecoveryMode::safe ? all : electable).decide();
-}
-
-bool has_lost_history(const Candidate& candidate) { return candidate.log.history.is_lost; }
-
-bool may_have_later_history(const Candidate& candidate) {
-  return candidate.state == Candidate::State::silent || (!has_lost_history(candidate) && candidate.log.end.offset > 0);
-}
-
-}  // namespace
-
-// The same epochs of a lost and of a later history can have different records, so their reports cannot be compared.
-Verdict compare_logs(const Comparison& comparison) {
-  const auto& candidates = comparison.candidates;
-  const Verdict verdict = compare_as_one_history(comparison);
-  const auto lost = std::ranges::find_if(candidates, has_lost_history);
-  if (lost == candidates.end() || std::ranges::none_of(candidates, may_have_later_history)) return verdict;
-  // The ISR has had such a last leader since the loss, so nothing was committed without it.
-  const auto last_leader = std::ranges::find(candidates, comparison.last_leader, &Candidate::id);
-  if (last_leader != candidates.end() && has_lost_history(*last_leader)) return verdict;
-
-  Comparison without_lost = comparison;
-  for (Candidate& candidate : without_lost.candidates) {
-    if (has_lost_history(candidate)) candidate.log = {};
-  }
-  const Verdict later = compare_as_one_history(without_lost);
-  if (later.action != Verdict::Action::elect || later == verdict) return later;
-  // Nothing records whether that winner has served since the loss. If not, it is only outdated.
-  if (comparison.mode == RecoveryMode::safe) return {Verdict::Action::wait_for_operator, lost->id};
-  return may_have_later_history(*std::ranges::find(candidates, later.broker, &Candidate::id)) ? later : verdict;
 }
 
 }  // namespace castellan::controller

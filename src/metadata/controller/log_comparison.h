@@ -24,7 +24,7 @@ struct Candidate {
   enum class State : uint8_t {
     absent,    // its broker sends no heartbeats, or its log is offline
     pending,   // its broker sends heartbeats, and has not reported this log yet
-    silent,    // its broker cannot report: it is Apache Kafka's, or an earlier release
+    silent,    // its broker cannot report: it is Apache Kafka's
     replaced,  // it has lost its folder, as on a new disk
     reported,  // `log` is its report
   };
@@ -35,7 +35,6 @@ struct Candidate {
   bool is_damaged = false;
   bool is_electable = false;     // its broker is unfenced, and can serve the replica
   bool is_unregistered = false;  // an operator has taken its broker out of the cluster
-  bool has_stray = false;        // its broker has an earlier folder, whose records no report shows
   bool is_restarting = false;    // another process of its broker has tried to register, so the report may be outdated
 };
 

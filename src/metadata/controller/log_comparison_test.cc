@@ -26,14 +26,6 @@ Candidate incomplete(Candidate candidate) {
   candidate.log.history.is_incomplete = true;
   return candidate;
 }
-Candidate lost(Candidate candidate) {
-  candidate.log.history.is_lost = true;
-  return incomplete(candidate);
-}
-Candidate with_stray(Candidate candidate) {
-  candidate.has_stray = true;
-  return incomplete(candidate);
-}
 Candidate fenced(Candidate candidate) {
   candidate.is_electable = false;
   return candidate;
@@ -68,20 +60,6 @@ struct Case {
 
 // clang-format off
 const Case cases[] = {
-  {"a lost history cannot be compared",  safe, {log(4, 90), lost(log(4, 100))},             1, 0, manual(2)},
-  {"a forced election gives it up",     forced, {log(4, 90), lost(log(4, 100)), absent},     3, 0, elect(1)},
-  {"it competes if it has led last",     safe, {log(4, 90), lost(log(4, 95)), lost(log(4, 100))}, 2, 0, elect(3)},
-  {"or if no other log has records",     safe, {lost(log(4, 90)), lost(log(4, 100)), replaced}, 3, 0, elect(2)},
-  {"or if that log cannot be elected", forced, {fenced(log(4, 9)), lost(log(4, 90)), lost(log(4, 100))}, 1, 0, elect(3)},
-  {"the last leader may be unknown",     safe, {log(4, 90), lost(log(4, 100))},          none, 0, manual(2)},
-  {"a shorter one costs no wait",         safe, {log(4, 90), lost(log(4, 80)), replaced},    3, 0, elect(1)},
-  {"a stray may have the only copy",     safe, {replaced, with_stray(log(4, 10))},          1, forever, manual(2)},
-  {"also if the copy is marked",         safe, {replaced, with_stray(lost(log(4, 10)))},    1, forever, manual(2)},
-  {"also beside an empty folder",        safe, {incomplete(log(4, 50)), with_stray(replaced)}, 1, forever, manual(2)},
-  {"the last leader's log replaces it",  safe, {log(4, 90), with_stray(log(4, 10))},        1, 0, elect(1)},
-  {"unless its replica is offline",      safe, {log(4, 90), with_stray(absent)},            1, forever, manual(2)},
-  {"a forced election ignores it",     forced, {replaced, with_stray(log(4, 10))},          1, 0, elect(2)},
-  {"and so does an unclean one",      unclean, {replaced, with_stray(log(4, 10))},          1, 0, elect(2)},
   {"the longest log wins",               safe, {log(4, 90), log(4, 100), log(4, 80)},       3, 0, elect(2)},
   {"a later epoch beats a longer log",   safe, {log(3, 200), log(4, 90, 80, {{3, 0}}), log(3, 80)}, 3, 0, elect(2)},
   {"the last leader wins a tie",         safe, {log(4, 90), log(4, 90), log(4, 90)},        3, 0, elect(3)},

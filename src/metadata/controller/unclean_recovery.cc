@@ -23,9 +23,7 @@ std::string candidate_text(const Candidate& candidate) {
     case Candidate::State::reported: break;
   }
   return fmt::format("ends at offset {} in epoch {}{}{}", candidate.log.end.offset, candidate.log.end.last_epoch,
-                     candidate.log.history.is_lost         ? " from before a loss of metadata"
-                     : candidate.log.history.is_incomplete ? " and has lost records"
-                                                           : "",
+                     candidate.log.history.is_incomplete ? " and has lost records" : "",
                      candidate.is_damaged ? " and is damaged" : "");
 }
 
@@ -115,16 +113,14 @@ Candidate UncleanRecovery::candidate(const Context& context, const Leaderless& k
     return {.id = id, .state = has_session ? pending : absent};
   }
   const wire::LogReport& log = found->second.log;
-  const bool has_stray = log.history.has_stray;
-  if (log.condition == wire::LogCondition::replaced) return {.id = id, .state = replaced, .has_stray = has_stray};
+  if (log.condition == wire::LogCondition::replaced) return {.id = id, .state = replaced};
   // Without an online directory, the broker is about to assign the replica to one, or to report that this has failed.
   if (log.condition == wire::LogCondition::offline || !broker->has_online_directory(assigned_directory(partition, id)))
-    return {.id = id, .state = absent, .has_stray = has_stray};
+    return {.id = id, .state = absent};
   return {.id = id,
           .state = reported,
           .log = {log.end, log.history},
-          .is_damaged = log.condition == wire::LogCondition::damaged,
-          .has_stray = has_stray};
+          .is_damaged = log.condition == wire::LogCondition::damaged};
 }
 
 NodeId UncleanRecovery::choose_leader(const Context& context, const image::Topic& topic, const PartitionKey& key,
@@ -164,8 +160,7 @@ void UncleanRecovery::note(std::string_view topic, int32_t index, const Comparis
                                  elects_empty ? ", which has no records" : "");
   const char* separator = ":";
   for (const Candidate& each : comparison.candidates) {
-    text += fmt::format("{} replica {} {}{}{}", std::exchange(separator, ";"), each.id, candidate_text(each),
-                        each.has_stray ? ", beside a stray" : "",
+    text += fmt::format("{} replica {} {}{}", std::exchange(separator, ";"), each.id, candidate_text(each),
                         each.is_restarting ? ", and its broker is restarting" : "");
   }
   if (verdict.action == Verdict::Action::wait || verdict.action == Verdict::Action::wait_for_operator) {
@@ -173,13 +168,6 @@ void UncleanRecovery::note(std::string_view topic, int32_t index, const Comparis
         ". To continue without the records that only broker {} has, run kafka-leader-election.sh "
         "--election-type unclean --topic {} --partition {}",
         verdict.broker, topic, index);
-  }
-  if (!elects && std::ranges::any_of(comparison.candidates, &Candidate::has_stray))
-    text += ". To keep the records of a stray, follow doc/operations/runbooks/stray-replicas.md instead";
-  if (verdict.action == Verdict::Action::wait_for_operator && chosen->log.history.is_lost) {
-    text +=
-        ". That can be the wrong choice after a loss of metadata: see doc/operations/runbooks/offline-partitions.md "
-        "first";
   }
   notes_.push_back(std::move(text));
 }

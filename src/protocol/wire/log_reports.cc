@@ -13,24 +13,12 @@ namespace castellan::wire {
 
 namespace {
 
-// The flags of a history's first byte. Each makes the log incomplete, which is all that release 1.1.0 reads from it.
-constexpr uint8_t lost_records = 1;
-constexpr uint8_t lost_history = 2;
-constexpr uint8_t beside_stray = 4;
-
-int8_t history_flags(const LogHistory& history) {
-  const int reasons = (history.is_lost ? lost_history : 0) + (history.has_stray ? beside_stray : 0);
-  return static_cast<int8_t>(reasons == 0 && history.is_incomplete ? lost_records : reasons);
-}
-
 bool read_log_history(Reader& reader, LogReport& report) {
   LogHistory& history = report.history;
   int8_t flags = 0;
   int8_t count = 0;
   if (!reader.get(flags) || !reader.get(history.high_watermark) || !reader.get(count) || count < 0) return false;
   history.is_incomplete = flags != 0;
-  history.is_lost = (static_cast<uint8_t>(flags) & lost_history) != 0;
-  history.has_stray = (static_cast<uint8_t>(flags) & beside_stray) != 0;
   history.earlier_epochs.resize(static_cast<uint8_t>(count));
   for (EpochStart& start : history.earlier_epochs) {
     if (!reader.get(start.epoch) || !reader.get(start.offset)) return false;
@@ -58,7 +46,7 @@ RawTaggedField encode_log_histories(std::span<const LogReport> reports) {
   Writer writer;
   for (const LogReport& report : reports) {
     CHECK(report.history.earlier_epochs.size() <= LogHistory::max_epochs);
-    writer.put(history_flags(report.history));
+    writer.put(static_cast<int8_t>(report.history.is_incomplete));
     writer.put(report.history.high_watermark);
     writer.put(static_cast<int8_t>(report.history.earlier_epochs.size()));
     for (const EpochStart& start : report.history.earlier_epochs) {

@@ -55,8 +55,6 @@ struct LogHistory {
   int64_t high_watermark = 0;
   // The epochs before the last one, in order. The oldest may be missing.
   std::vector<EpochStart> earlier_epochs;
-  bool is_lost = false;    // The quorum has lost the changes of the metadata under which this log was written.
-  bool has_stray = false;  // A stray may have records that this log lacks.
 
   friend bool operator==(const LogHistory&, const LogHistory&) = default;
 };

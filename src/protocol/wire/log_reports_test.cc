@@ -47,22 +47,12 @@ TEST(LogReports, histories_have_their_own_field) {
   EXPECT_EQ(decode_log_reports(fields).value(), reports);
 }
 
-TEST(LogReports, a_lost_history_is_incomplete_too) {
-  std::vector reports{sample};
-  reports[0].history.is_lost = true;
-  const std::vector fields{encode_log_reports(reports), encode_log_histories(reports)};
-  EXPECT_EQ(fields[1].bytes[0], 2);
-  reports[0].history.is_incomplete = true;
-  EXPECT_EQ(decode_log_reports(fields).value(), reports);
-}
-
-TEST(LogReports, a_lost_history_can_have_a_stray) {
-  std::vector reports{sample};
-  reports[0].history = {.is_lost = true, .has_stray = true};
-  const std::vector fields{encode_log_reports(reports), encode_log_histories(reports)};
-  EXPECT_EQ(fields[1].bytes[0], 6);
-  reports[0].history.is_incomplete = true;
-  EXPECT_EQ(decode_log_reports(fields).value(), reports);
+TEST(LogReports, each_flag_of_the_previous_release_means_incomplete) {
+  for (const uint8_t flags : {2, 4, 6}) {
+    std::vector fields{encode_log_reports({&sample, 1}), encode_log_histories({&sample, 1})};
+    fields[1].bytes[0] = flags;
+    EXPECT_TRUE(decode_log_reports(fields).value()->front().history.is_incomplete);
+  }
 }
 
 TEST(LogReports, a_malformed_history_is_refused) {

@@ -6,7 +6,6 @@
 
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/resignations.h"
-#include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
@@ -37,7 +36,6 @@ Result<void> ReplicaManager::replace_log(Partition& partition, std::unique_ptr<l
   logs_.sync_renamed();
   ++directory.partitions;
   partition.set_log(context_.now().monotonic, std::move(log), directory.path);
-  write_loss_mark(context_, partition);
   partition.raise_stored_log_start(checkpoint_log_start(partition));  // The move has stored it.
   flusher_.limit_high_watermark(partition);
   collect_removals(partition);

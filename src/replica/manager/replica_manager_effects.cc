@@ -49,7 +49,7 @@ Result<log::AppendResult> ReplicaManager::append(Partition& partition, std::span
 }
 
 Result<void> ReplicaManager::skip_lost_offsets(Partition& partition) {
-  if (partition.replica().folder() != Replica::Folder::shortened) return {};
+  if (partition.replica().folder() != FolderState::records_lost) return {};
   const log::Log& log = *partition.log();
   const int64_t end = std::max(log.lost_end(), partition.lost_end());
   if (log.log_end_offset() >= end) return {};

@@ -19,21 +19,20 @@ bool Eligibility::others_have_records() const {
   return !isr.empty() && !std::ranges::contains(isr, self) && !std::ranges::contains(elr, self);
 }
 
-MissingFolder decide_missing_folder(const Eligibility& eligibility, bool is_remembered) {
-  using enum Replica::Folder;
-  const bool is_trusted = eligibility.replicas > 1 && eligibility.counts_as_complete();
-  if (is_remembered && !is_folder_due(eligibility, lost)) return {lost, is_trusted};
-  return {eligibility.leader == no_node ? deferred : recreated,
-          is_trusted && !planted(Fault::lost_folder_stays_eligible)};
+OpenDecision decide_open(const Eligibility& eligibility, const FolderFacts& facts) {
+  using enum OpenDecision::Action;
+  if (facts.hides_stray && depends_on_own_records(eligibility, facts.state)) return {wait, FolderState::stray};
+  if (has_live_folder(facts.state)) return {open, facts.state};
+  if (facts.state == FolderState::absent && facts.is_new) return {create, *next(facts.state, FolderEvent::created)};
+  if (!is_folder_due(eligibility, facts.state)) return {wait, facts.state};
+  return {create, *next(facts.state, FolderEvent::created_again)};
 }
 
-bool is_folder_due(const Eligibility& eligibility, Replica::Folder folder) {
-  if (folder == Replica::Folder::deferred) return eligibility.leader != no_node;
-  if (folder == Replica::Folder::ambiguous) {
-    const bool is_kept_out = eligibility.has_resigned && !std::ranges::contains(eligibility.isr, eligibility.self);
-    return eligibility.leader != no_node && (eligibility.others_have_records() || is_kept_out);
-  }
-  if (folder != Replica::Folder::lost) return false;
+bool is_folder_due(const Eligibility& eligibility, FolderState state) {
+  // Until the election, the absence shows the loss at each start. Unlike a mark, it needs no space and no sync.
+  if (state == FolderState::absent) return eligibility.leader != no_node;
+  if (state == FolderState::stray) return eligibility.others_have_records();
+  if (state != FolderState::lost) return false;
   // A controller of Apache Kafka may elect this replica before its resignation arrives, whatever the others have. Only
   // a comparison of the logs withdraws the resignation.
   const bool has_won_comparison = eligibility.leader == eligibility.self && eligibility.is_recovering &&
@@ -41,11 +40,26 @@ bool is_folder_due(const Eligibility& eligibility, Replica::Folder folder) {
   return has_won_comparison || eligibility.others_have_records();
 }
 
+bool depends_on_own_records(const Eligibility& eligibility, FolderState state) {
+  return eligibility.replicas == 1 || (eligibility.leader == eligibility.self && may_lack_records(state));
+}
+
+bool must_register_as_crashed(const Eligibility& eligibility, FolderState state) {
+  if (state != FolderState::lost && planted(Fault::lost_folder_stays_eligible)) return false;
+  return may_lack_records(state) && eligibility.replicas > 1 && eligibility.counts_as_complete();
+}
+
+bool is_in_sync(const Eligibility& eligibility, int min_insync_replicas, bool has_maybe_committed_records) {
+  if (eligibility.leader == no_node || !std::ranges::contains(eligibility.isr, eligibility.self)) return false;
+  const size_t needed = std::min(static_cast<size_t>(min_insync_replicas), eligibility.replicas);
+  return !has_maybe_committed_records || eligibility.isr.size() >= needed;
+}
+
 wire::LogReport report_log(const Replica& replica, const std::optional<LogOutline>& log) {
   using enum wire::LogCondition;
-  using enum Replica::Folder;
-  const bool has_new_folder = replica.folder() == lost || replica.folder() == deferred || replica.folder() == recreated;
-  if (has_new_folder && (!log || log->end == 0)) return {.condition = replaced};
+  const bool has_no_folder = replica.folder() == FolderState::absent || replica.folder() == FolderState::lost;
+  if (has_no_folder || (replica.folder() == FolderState::records_lost && log && log->end == 0))
+    return {.condition = replaced};
   if (!log) return {.condition = offline};
   wire::LogReport report{.condition = log->is_damaged ? damaged : intact,
                          .end = {.offset = log->end},

@@ -27,7 +27,6 @@ struct Eligibility {
   std::span<const NodeId> elr;
   bool is_recovering = false;
   bool is_unassigned = false;  // The replica has no directory, and none is recorded as lost.
-  bool has_resigned = false;   // Its directory is recorded as lost, so no controller elects it.
 
   // The controller may elect this replica of a starting broker without a comparison of the logs.
   bool counts_as_complete() const;
@@ -35,15 +34,32 @@ struct Eligibility {
   bool others_have_records() const;
 };
 
-struct MissingFolder {
-  Replica::Folder outcome = Replica::Folder::recreated;
-  bool registers_as_crashed = false;
+// What the log directories have of a replica.
+struct FolderFacts {
+  FolderState state = FolderState::absent;
+  bool is_new = false;       // The broker has got the replica while it was running.
+  bool hides_stray = false;  // The replica has never had records here, and a stray with its topic id has.
 };
 
-// A replica from before the broker's start has no folder. `is_remembered`: a log directory records that it had one.
-MissingFolder decide_missing_folder(const Eligibility& eligibility, bool is_remembered);
-// A replica without a folder gets a new one now.
-bool is_folder_due(const Eligibility& eligibility, Replica::Folder folder);
+struct OpenDecision {
+  enum class Action : uint8_t { open, create, wait };
+
+  Action action = Action::wait;
+  FolderState state = FolderState::absent;  // afterwards
+
+  friend bool operator==(const OpenDecision&, const OpenDecision&) = default;
+};
+
+OpenDecision decide_open(const Eligibility& eligibility, const FolderFacts& facts);
+// Returns whether a replica that waits in this state can get a log now.
+bool is_folder_due(const Eligibility& eligibility, FolderState state);
+// Returns whether no other replica will bring records, so that an empty log would give their offsets out again.
+bool depends_on_own_records(const Eligibility& eligibility, FolderState state);
+// Returns whether a starting broker must register as after a crash because of this replica.
+bool must_register_as_crashed(const Eligibility& eligibility, FolderState state);
+// Returns whether the folder of a replica that serves is whole again. An ISR below the minimum does not advance the
+// high watermark, so records that may be committed keep the folder's state until then.
+bool is_in_sync(const Eligibility& eligibility, int min_insync_replicas, bool has_maybe_committed_records);
 
 struct LogOutline {
   int64_t start = 0;

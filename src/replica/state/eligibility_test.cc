@@ -10,38 +10,63 @@ namespace eligibility_test {
 
 using Epochs = std::vector<wire::EpochStart>;
 
-TEST(Eligibility, a_member_of_the_elr_without_a_folder_registers_as_after_a_crash_unless_it_is_the_only_replica) {
-  const std::vector self{NodeId{1}};
-  for (const bool is_remembered : {false, true}) {
-    EXPECT_TRUE(
-        decide_missing_folder({.self = self[0], .replicas = 3, .elr = self}, is_remembered).registers_as_crashed);
-    EXPECT_FALSE(
-        decide_missing_folder({.self = self[0], .replicas = 1, .elr = self}, is_remembered).registers_as_crashed);
-    EXPECT_FALSE(decide_missing_folder({.self = self[0], .replicas = 3}, is_remembered).registers_as_crashed);
+using enum FolderState;
+using Action = OpenDecision::Action;
+
+const std::vector self{NodeId{1}};
+const std::vector other{NodeId{2}};
+const Eligibility leaderless{.self = self[0], .replicas = 3};
+const Eligibility follower{.self = self[0], .leader = other[0], .replicas = 3, .isr = other};
+const Eligibility winner{
+    .self = self[0], .leader = self[0], .replicas = 3, .isr = self, .is_recovering = true, .is_unassigned = true};
+
+TEST(Eligibility, a_member_of_the_elr_that_may_lack_records_registers_as_after_a_crash_unless_it_is_the_only_replica) {
+  const Eligibility member{.self = self[0], .replicas = 3, .elr = self};
+  for (const FolderState state : {absent, lost, records_lost, stray}) {
+    EXPECT_TRUE(must_register_as_crashed(member, state));
+    EXPECT_FALSE(must_register_as_crashed({.self = self[0], .replicas = 1, .elr = self}, state));
+    EXPECT_FALSE(must_register_as_crashed(leaderless, state));
   }
+  for (const FolderState state : {whole, archive_unchecked}) EXPECT_FALSE(must_register_as_crashed(member, state));
 }
 
 TEST(Eligibility, a_lost_folder_of_a_leader_is_replaced_only_if_a_comparison_has_withdrawn_its_resignation) {
-  const std::vector self{NodeId{1}};
-  Eligibility elected{.self = self[0], .leader = self[0], .replicas = 3, .isr = self, .is_recovering = true};
-  EXPECT_FALSE(is_folder_due(elected, Replica::Folder::lost));
-  EXPECT_EQ(decide_missing_folder(elected, true).outcome, Replica::Folder::lost);
-  elected.is_unassigned = true;
-  EXPECT_TRUE(is_folder_due(elected, Replica::Folder::lost));
-  EXPECT_EQ(decide_missing_folder(elected, true).outcome, Replica::Folder::recreated);
+  EXPECT_EQ(decide_open(winner, {.state = lost}), (OpenDecision{Action::create, records_lost}));
+  Eligibility elected = winner;
+  elected.is_unassigned = false;
+  EXPECT_EQ(decide_open(elected, {.state = lost}), (OpenDecision{Action::wait, lost}));
+  elected = winner;
   elected.is_recovering = false;
-  EXPECT_FALSE(is_folder_due(elected, Replica::Folder::lost));
+  EXPECT_EQ(decide_open(elected, {.state = lost}), (OpenDecision{Action::wait, lost}));
 }
 
-TEST(Eligibility, a_member_of_the_elr_beside_several_strays_gets_a_folder_only_after_its_resignation) {
-  const std::vector self{NodeId{1}};
-  const std::vector other{NodeId{2}};
-  Eligibility member{.self = self[0], .leader = other[0], .replicas = 2, .isr = other, .elr = self};
-  EXPECT_FALSE(is_folder_due(member, Replica::Folder::ambiguous));
-  member.has_resigned = true;
-  EXPECT_TRUE(is_folder_due(member, Replica::Folder::ambiguous));
-  member.leader = no_node;
-  EXPECT_FALSE(is_folder_due(member, Replica::Folder::ambiguous));
+TEST(Eligibility, only_a_new_replica_gets_a_whole_folder) {
+  EXPECT_EQ(decide_open(leaderless, {.is_new = true}), (OpenDecision{Action::create, whole}));
+  EXPECT_EQ(decide_open(leaderless, {}), (OpenDecision{Action::wait, absent}));
+  EXPECT_EQ(decide_open(follower, {}), (OpenDecision{Action::create, records_lost}));
+  EXPECT_EQ(decide_open(follower, {.state = lost, .is_new = true}), (OpenDecision{Action::create, records_lost}));
+}
+
+TEST(Eligibility, a_stray_stops_only_a_replica_that_would_serve_an_empty_log_in_its_place) {
+  const OpenDecision stopped{Action::wait, stray};
+  for (const FolderState state : {absent, lost, whole, records_lost}) {
+    const FolderFacts facts{.state = state, .hides_stray = true};
+    EXPECT_EQ(decide_open({.self = self[0], .replicas = 1}, facts), stopped);
+    EXPECT_EQ(decide_open(winner, facts) == stopped, state != whole);
+    EXPECT_EQ(decide_open(leaderless, facts), decide_open(leaderless, {.state = state}));
+    EXPECT_EQ(decide_open(follower, facts), decide_open(follower, {.state = state}));
+  }
+  EXPECT_FALSE(is_folder_due(leaderless, stray));
+  EXPECT_TRUE(is_folder_due(follower, stray));
+}
+
+TEST(Eligibility, records_that_may_be_committed_keep_a_folder_from_being_whole_below_the_minimum_isr) {
+  EXPECT_TRUE(is_in_sync(winner, 2, false));
+  EXPECT_FALSE(is_in_sync(winner, 2, true));
+  EXPECT_TRUE(is_in_sync(winner, 1, true));
+  EXPECT_TRUE(is_in_sync({.self = self[0], .leader = self[0], .replicas = 1, .isr = self}, 2, true));
+  EXPECT_FALSE(is_in_sync(follower, 1, false));
+  EXPECT_FALSE(is_in_sync({.self = self[0], .replicas = 3, .isr = self}, 1, false));
 }
 
 TEST(Eligibility, a_report_has_the_epochs_up_to_the_last_record) {
@@ -60,11 +85,11 @@ TEST(Eligibility, a_report_omits_the_oldest_of_too_many_epochs) {
 
 TEST(Eligibility, a_shortened_log_is_reported_as_incomplete_until_it_is_in_sync) {
   Replica replica;
-  replica.step(Replica::FolderMissing{Replica::Folder::shortened});
+  replica.step(FolderEvent::loss_found);
   const LogOutline log{.end = 5, .epochs = {{0, 0}}};
   EXPECT_TRUE(report_log(replica, log).history.is_incomplete);
   EXPECT_EQ(report_log(replica, std::nullopt).condition, wire::LogCondition::offline);
-  replica.step(Replica::InSync{});
+  replica.step(FolderEvent::in_sync);
   EXPECT_FALSE(report_log(replica, log).history.is_incomplete);
 }
 

@@ -56,7 +56,8 @@ ReplicaActions Replica::step(const Event& event) {
       [&](const Review& review_event) { actions = review(review_event.view); },
       [&](const Reported& reported) { last_report_ = reported; },
 
-      [&](const FolderMissing& missing) { folder_ = missing.outcome; },
+      [&](const FolderFound& found) { folder_ = found.state; },
+      [&](FolderEvent change) { folder_ = next(folder_, change).value(); },
       [&](const Sealed&) { is_sealed_ = true; },
       [&](const MoveStarted&) { is_moving_ = true; },
       [&](const MoveEnded&) { is_moving_ = false; },
@@ -70,9 +71,6 @@ ReplicaActions Replica::step(const Event& event) {
         if (recovery_point_ticket_ <= stored.up_to_ticket) recovery_point_ticket_ = 0;
       },
 
-      [&](const InSync&) {
-        if (!awaits_folder()) folder_ = Folder::present;
-      },
       [&](const MatchedLeader& matched) { matched_epoch_ = matched.leader_epoch; },
   };
   std::visit(handlers, event);
@@ -88,7 +86,7 @@ void Replica::enter(Phase phase, std::optional<Cause> cause) {
 
 void Replica::check_invariants() const {
   CHECK(cause_.has_value() == (phase_ == Phase::reopening));
-  CHECK(phase_ != Phase::serving || !awaits_folder(), "a replica without a folder serves");
+  CHECK(phase_ != Phase::serving || has_live_folder(folder_), "a replica without a folder serves");
   CHECK(!is_moving_ || phase_ == Phase::serving, "a replica without a log is moved");
   CHECK(recovery_point_ticket_ <= checkpoints_ticket_);
 }

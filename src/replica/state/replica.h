@@ -26,6 +26,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/time.h"
+#include "replica/state/folder_state.h"
 
 namespace castellan::partition {
 
@@ -74,26 +75,6 @@ class Replica {
     broken,   // the folder cannot be read
   };
 
-  // What has become of its folder since the broker's previous run.
-  enum class Folder : uint8_t {
-    present,
-    // This directory had records in it. The replica resigns, and is offline until another one is known to have them,
-    // or until it wins a comparison of the logs.
-    lost,
-    // No directory knows of it, as on a new disk, and the partition has no leader. The folder is made when there is
-    // one. Until then its absence shows at each start that the replica has lost its log, and is not merely empty.
-    deferred,
-    // Several strays have its records, and one may be the latest log. The replica is offline, because an empty log
-    // could be elected in its place. The folder is made when another replica leads without it.
-    ambiguous,
-    // It was made again, and the replica has not been in the ISR since.
-    recreated,
-    // Its log ends below the recovery point, and the replica has not been in the ISR since.
-    shortened,
-    // It leads a tiered partition in place of a last leader that may have uploaded more. No loss is known yet.
-    unconfirmed,
-  };
-
   // --- events that change the phase
   struct Opened {  // also when a move replaces the log
     MonotonicTime now;
@@ -126,8 +107,8 @@ class Replica {
   };
 
   // --- events of its files
-  struct FolderMissing {
-    Folder outcome = Folder::recreated;
+  struct FolderFound {  // by an attempt to open it; later changes are FolderEvents
+    FolderState state = FolderState::whole;
   };
   struct Sealed {};  // its folder is on disk or on its way there, so it may be appended to
   struct MoveStarted {};
@@ -142,14 +123,13 @@ class Replica {
   };
 
   // --- events of replication
-  struct InSync {};       // the metadata has a leader, and has it in the ISR
   struct MatchedLeader {  // a fetch has shown that its log does not diverge
     int32_t leader_epoch = -1;
   };
 
   using Event = std::variant<Opened, Closed, OpenPostponed, Refused, Removed, WriteRefused, WritePossible, RecordsLost,
-                             LossAccepted, CaughtUp, SpacePollDue, Review, Reported, FolderMissing, Sealed, MoveStarted,
-                             MoveEnded, CheckpointsLowered, CheckpointsStored, InSync, MatchedLeader>;
+                             LossAccepted, CaughtUp, SpacePollDue, Review, Reported, FolderFound, FolderEvent, Sealed,
+                             MoveStarted, MoveEnded, CheckpointsLowered, CheckpointsStored, MatchedLeader>;
   ReplicaActions step(const Event& event);
 
   Phase phase() const { return phase_; }
@@ -162,15 +142,10 @@ class Replica {
   // The controller was notified, or is about to be, that its directory is lost.
   bool has_resigned() const { return last_report_.as_lost; }
 
-  // It is known to lack records that it has acknowledged.
-  bool has_lost_records() const {
-    return is_incomplete_ || (folder_ != Folder::present && folder_ != Folder::unconfirmed);
-  }
+  // It may lack records that it has acknowledged.
+  bool has_lost_records() const { return is_incomplete_ || may_lack_records(folder_); }
 
-  Folder folder() const { return folder_; }
-  bool awaits_folder() const {
-    return folder_ == Folder::lost || folder_ == Folder::deferred || folder_ == Folder::ambiguous;
-  }
+  FolderState folder() const { return folder_; }
   bool is_sealed() const { return is_sealed_; }
   bool is_moving() const { return is_moving_; }
   // A follower does not fetch meanwhile.
@@ -198,7 +173,7 @@ class Replica {
   Reported last_report_{.now = MonotonicTime{INT64_MIN}};
   int resignations_in_a_row_ = 0;  // for lack of space, each soon after the last
 
-  Folder folder_ = Folder::present;  // Invariant: not awaits_folder() while it is serving
+  FolderState folder_ = FolderState::whole;  // Invariant: it has a live folder while it is serving
   bool is_sealed_ = false;
   uint64_t checkpoints_ticket_ = 0;
   uint64_t recovery_point_ticket_ = 0;  // Invariant: <= checkpoints_ticket_

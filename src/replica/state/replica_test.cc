@@ -63,15 +63,13 @@ TEST_F(ReplicaTest, a_move_ends_when_the_log_is_closed) {
 
 TEST(Replica, a_missing_folder_is_remembered_until_the_new_one_is_in_sync) {
   Replica replica;
-  replica.step(Replica::FolderMissing{Replica::Folder::lost});
-  replica.step(Replica::InSync{});
-  EXPECT_EQ(replica.folder(), Replica::Folder::lost);
+  replica.step(Replica::FolderFound{FolderState::lost});
   EXPECT_DEATH(replica.step(Replica::Opened{}), "without a folder");
-  replica.step(Replica::FolderMissing{Replica::Folder::recreated});
+  replica.step(FolderEvent::created_again);
   replica.step(Replica::Opened{});
-  EXPECT_EQ(replica.folder(), Replica::Folder::recreated);
-  replica.step(Replica::InSync{});
-  EXPECT_EQ(replica.folder(), Replica::Folder::present);
+  EXPECT_TRUE(replica.has_lost_records());
+  replica.step(FolderEvent::in_sync);
+  EXPECT_FALSE(replica.has_lost_records());
 }
 
 TEST_F(ReplicaTest, a_removed_replica_ignores_what_comes_late) {

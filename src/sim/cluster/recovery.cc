@@ -133,10 +133,10 @@ class Recovery {
   }
 
   bool has_lost_folder(NodeId id, const TopicPartition& name) {
-    using enum store::Replica::Folder;
+    using enum store::FolderState;
     const auto* hosted =
         cluster_.broker(id.value).replica(cluster_.image()->topics.by_name(name.topic)->id, name.index);
-    return hosted != nullptr && (hosted->replica().folder() == lost || hosted->replica().folder() == deferred);
+    return hosted != nullptr && (hosted->replica().folder() == lost || hosted->replica().folder() == absent);
   }
 
   bool has_undecidable_logs(const TopicPartition& name, const image::PartitionState& partition) {

@@ -8,6 +8,7 @@
 
 namespace castellan::leadership {
 
+using partition::FolderState;
 using partition::Replica;
 
 namespace {
@@ -40,16 +41,9 @@ void ExploredBroker::start(const Moment& moment) {
   last_report.reset();
   if (!image::contains(controller.partition().replicas(), id)) return;
   hosted = {{id, replica_lag_max}, {}};
-  if (disk.has_folder) return open(moment);
-  const auto missing = decide_missing_folder(store::eligibility_of(id, controller.partition()), disk.remembers_folder);
-  hosted->replica.step(Replica::FolderMissing{missing.outcome});
-  if (missing.outcome == Replica::Folder::recreated) {
-    open(moment);
-  } else {
-    hosted->replica.step(Replica::Refused{});
-    assign(moment, missing.outcome == Replica::Folder::lost ? directory_lost : disk.directory);
-  }
-  if (missing.registers_as_crashed) controller.register_broker(id, disk.directory, false);
+  const bool is_relied_on = must_register_as_crashed(store::eligibility_of(id, controller.partition()), disk.folder);
+  open(moment, false);
+  if (is_relied_on) controller.register_broker(id, disk.directory, false);
 }
 
 void ExploredBroker::stop(bool is_clean, bool keeps_high_watermark) {
@@ -59,8 +53,16 @@ void ExploredBroker::stop(bool is_clean, bool keeps_high_watermark) {
   is_running = sends_heartbeats = false;
 }
 
-void ExploredBroker::open(const Moment& moment) {
-  disk.has_folder = disk.remembers_folder = true;
+void ExploredBroker::open(const Moment& moment, bool is_new) {
+  const auto decision =
+      decide_open(store::eligibility_of(id, moment.controller.partition()), {.state = disk.folder, .is_new = is_new});
+  disk.folder = decision.state;
+  hosted->replica.step(Replica::FolderFound{disk.folder});
+  if (decision.action == partition::OpenDecision::Action::wait) {
+    hosted->replica.step(Replica::Refused{});
+    return assign(moment, disk.folder == FolderState::lost ? directory_lost : disk.directory);
+  }
+  if (disk.folder == FolderState::records_lost) hosted->inherited_end = log_end();
   hosted->state.open(log_end(), std::exchange(disk.high_watermark, 0));
   hosted->replica.step(Replica::Opened{moment.now});
   if (moment.controller.partition().directory_of(id) != disk.directory) assign(moment, disk.directory);
@@ -79,14 +81,18 @@ void ExploredBroker::follow_metadata(const Moment& moment) {
     disk = {.directory = disk.directory};
   } else if (!hosted) {
     hosted = {{id, replica_lag_max}, {}};
-    open(moment);
-  } else if (is_folder_due(store::eligibility_of(id, controller.partition()), hosted->replica.folder())) {
-    hosted->replica.step(Replica::FolderMissing{Replica::Folder::recreated});
-    open(moment);
+    open(moment, true);
+  } else if (is_folder_due(store::eligibility_of(id, controller.partition()), disk.folder)) {
+    open(moment, false);
   }
   if (is_serving()) {
-    if (controller.partition().leader() != no_node && image::contains(controller.partition().isr(), id))
-      hosted->replica.step(Replica::InSync{});
+    const bool has_maybe_committed_records = hosted->inherited_end > hosted->state.high_watermark();
+    if (is_in_sync(store::eligibility_of(id, controller.partition()), min_insync_replicas,
+                   has_maybe_committed_records)) {
+      hosted->replica.step(partition::FolderEvent::in_sync);
+      disk.folder = hosted->replica.folder();
+      hosted->inherited_end = 0;
+    }
     carry_out(moment, hosted->state.apply(moment.now, metadata_of(controller)));
     review(moment);
   }
@@ -152,6 +158,7 @@ void ExploredBroker::fetch(const Moment& moment, ExploredBroker& leader) {
     const log::EpochEndOffset common = leader.epochs().end_offset_for(disk.records.back(), leader.log_end());
     if (common.epoch < disk.records.back() || common.end_offset < log_end()) {
       disk.records.resize(fetcher::truncation_offset(epochs(), log_end(), common));
+      hosted->inherited_end = std::min(hosted->inherited_end, log_end());
       hosted->state.on_log_end(moment.now, log_end());
       return;
     }

@@ -22,15 +22,17 @@ struct Disk {
   DirectoryId directory;
   Records records;
   int64_t high_watermark = 0;  // the checkpoint
-  bool has_folder = false;
-  bool remembers_folder = false;
+  partition::FolderState folder = partition::FolderState::absent;
   bool is_clean = false;  // It has the marker of a clean shutdown.
+
+  bool has_folder() const { return has_live_folder(folder); }
 };
 
 // What a running broker keeps of its replica.
 struct HostedReplica {
   partition::PartitionState state;
   partition::Replica replica;
+  int64_t inherited_end = 0;  // of a log whose stored high watermark may be too low
 };
 
 // A step of the world takes longer than this, so a follower is caught up only while it has the whole log.
@@ -53,7 +55,7 @@ class ExploredBroker {
   // It applies the controller's image, and sends what follows from that.
   void follow_metadata(const Moment& moment);
 
-  bool is_serving() const { return hosted && disk.has_folder; }
+  bool is_serving() const { return hosted && disk.has_folder(); }
   void append(const Moment& moment);
   void remove_lagging_followers(const Moment& moment);
   // One request and its response, which truncates the log or brings one record.
@@ -70,7 +72,7 @@ class ExploredBroker {
  private:
   int64_t log_end() const { return std::ssize(disk.records); }
   log::LeaderEpochCache epochs() const;
-  void open(const Moment& moment);
+  void open(const Moment& moment, bool is_new);
   void assign(const Moment& moment, DirectoryId directory);
   void review(const Moment& moment);
   void heartbeat(const Moment& moment);

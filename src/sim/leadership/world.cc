@@ -70,7 +70,7 @@ void World::add_events_of(const ExploredBroker& each, std::vector<Event>& events
     add_if(!controller_.broker(each.id).fenced, fence);
     add_if(budget.lost_records > 0 && !each.disk.is_clean && !each.disk.records.empty(), lose_record);
     for (const auto kind : {replace_disk, remove_disk, delete_folder})
-      add_if(budget.lost_disks > 0 && each.disk.has_folder && (kind == delete_folder || !bounds_.loses_only_folders),
+      add_if(budget.lost_disks > 0 && each.disk.has_folder() && (kind == delete_folder || !bounds_.loses_only_folders),
              kind);
     return;
   }
@@ -145,7 +145,7 @@ void World::apply_to(ExploredBroker& victim, Event::Kind kind) {
     case fence: return controller_.fence(victim.id);
     case unnoticed_crash: --budget.unnoticed_crashes; return victim.stop(false, bounds_.keeps_high_watermarks);
     case start:
-      if (victim.id == last_leader_ && !disk.has_folder) has_lost_unsynced_ = false;
+      if (victim.id == last_leader_ && !disk.has_folder()) has_lost_unsynced_ = false;
       return victim.start(moment);
     case find_controller: victim.sends_heartbeats = true; return;
     case lose_record:
@@ -159,7 +159,7 @@ void World::apply_to(ExploredBroker& victim, Event::Kind kind) {
     case delete_folder:
       --budget.lost_disks;
       disk = {.directory = disk.directory,
-              .remembers_folder = kind == delete_folder,
+              .folder = kind == delete_folder ? partition::FolderState::lost : partition::FolderState::absent,
               .is_clean = disk.is_clean && kind != replace_disk};
       if (kind == remove_disk) ++disk.directory.value.low;
       return;

@@ -46,7 +46,7 @@ void World::observe_leader() {
   if (is_new && partition.recovery() == image::LeaderRecoveryState::RECOVERING && leader.is_running)
     check_recovery(leader);
   last_leader_ = leader.id;
-  if (is_new) has_lost_unsynced_ = leader.disk.has_folder && committed_in(leader) < committed_.size();
+  if (is_new) has_lost_unsynced_ = leader.disk.has_folder() && committed_in(leader) < committed_.size();
   if (!leader.is_serving() || !violation_.empty()) return;
   if (committed_in(leader) < committed_.size())
     violation_ = fmt::format("leader {} lacks a committed record", leader.id);
@@ -83,7 +83,7 @@ void World::check_candidates() {
 // know that its committed record was given up.
 bool World::has_unsettled_contradiction() const {
   const ExploredBroker& last = broker(last_leader_);
-  const bool has_lost_records = !last.disk.has_folder || committed_in(last) < committed_.size();
+  const bool has_lost_records = !last.disk.has_folder() || committed_in(last) < committed_.size();
   return logs_contradict() && (has_lost_records || has_copy_of_given_up());
 }
 

@@ -78,7 +78,7 @@ bool World::depends_on(NodeId gone) const {
     // A broker may leave the ISR before `gone` does, and nothing need record then that it was complete.
     const bool is_eligible = image::contains(partition.elr(), id);
     const bool stays_complete = each.is_running || (each.disk.is_clean && (is_eligible || !has_contacted));
-    return id != gone && is_listed(id) && each.disk.has_folder && stays_complete;
+    return id != gone && is_listed(id) && each.disk.has_folder() && stays_complete;
   };
   if (recorded_last_leader() == gone) return true;
   if (std::ranges::any_of(partition.replicas(), is_complete_survivor)) return false;

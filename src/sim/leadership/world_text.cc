@@ -33,7 +33,7 @@ class KeyWriter {
     add_epoch(report.end.last_epoch);
   }
   void add_replica(const HostedReplica& hosted, const image::Partition& partition) {
-    add(hosted.state.high_watermark(), hosted.replica.folder(), hosted.replica.cannot_write(),
+    add(hosted.state.high_watermark(), hosted.inherited_end, hosted.replica.cannot_write(),
         hosted.replica.has_resigned());
     for (const NodeId id : partition.replicas()) {
       const partition::FollowerProgress* follower = hosted.state.follower(id);
@@ -78,8 +78,8 @@ std::string World::key() const {
     // A stopped broker joins neither list, and its marker matters only in them.
     const bool is_listed = image::contains(partition.isr(), each.id) || image::contains(partition.elr(), each.id);
     key.add(each.is_running, each.sends_heartbeats, controller_.broker(each.id).fenced, has_report, disk.high_watermark,
-            disk.has_folder, disk.remembers_folder, disk.is_clean && (is_listed || budget.lost_records > 0),
-            assigned == disk.directory, assigned == directory_lost, assigned == directory_unassigned);
+            disk.folder, disk.is_clean && (is_listed || budget.lost_records > 0), assigned == disk.directory,
+            assigned == directory_lost, assigned == directory_unassigned);
     // The controller asks only of a member of the ISR whether it is silent.
     if (image::contains(partition.isr(), each.id))
       key.add(controller_.presence(each.id), each.has_contacted_controller);
@@ -98,7 +98,7 @@ std::string World::text() const {
   for (const NodeId id : partition.replicas()) {
     const ExploredBroker& each = broker(id);
     text += fmt::format("; {}: [{}]{}{}", id, fmt::join(each.disk.records, " "),
-                        each.disk.has_folder ? "" : " no folder", each.is_running ? "" : " down");
+                        each.disk.has_folder() ? "" : " no folder", each.is_running ? "" : " down");
   }
   return text;
 }

@@ -7,7 +7,7 @@
 #include "remote/catalog/catalog.h"
 #include "remote/objects/format/keys.h"
 #include "remote/objects/format/manifest.h"
-#include "replica/manager/directories/deleted_replicas.h"
+#include "replica/manager/directories/removed_topics.h"
 #include "sim/tiered/tier_checker.h"
 #include "sim/tiered/tiered_plan.h"
 
@@ -38,7 +38,7 @@ bool has_only_later_snapshot(BrokerMachine& broker, const TopicIdPartition& dele
   io::FileSystem& files = broker.node().disk().memory();
   const std::string folder = io::join(Node::directory, "__cluster_metadata-0");
   return !files.exists(io::join(folder, "00000000000000000000.log")) &&
-         store::find_deleted_replicas(files, folder, Offset{INT64_MAX}, no_node, {deleted}).empty();
+         store::find_removed_topics(files, folder, Offset{INT64_MAX}, {deleted.topic}).empty();
 }
 
 // No broker has begun the deletion, and none can know of it. Each has restarted or has never had the topic in an image,

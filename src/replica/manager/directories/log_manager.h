@@ -17,10 +17,11 @@
 
 #include "replica/manager/directories/checkpoints.h"
 #include "replica/manager/directories/file_remover.h"
+#include "replica/manager/directories/kept_records.h"
 #include "replica/manager/directories/log_directories.h"
 #include "replica/manager/directories/new_folders.h"
 #include "replica/manager/directories/strays.h"
-#include "replica/manager/maintenance/write_back.h"
+#include "replica/manager/directories/write_back.h"
 #include "replica/manager/partitions/partition.h"
 
 namespace castellan::store {
@@ -54,19 +55,9 @@ class LogManager {
     std::string refusal;  // why the partition must stay offline, if it must
     // The folder's entries, if it is the only one and has the right topic id. They spare the open many file operations.
     std::vector<io::DirectoryEntry> listing;
-    bool was_stray = false;     // The folder may lack records that the replica had.
-    bool is_ambiguous = false;  // The refusal names several strays, and ends when another replica has the records.
   };
   // `assigned` is what the metadata says. The result is empty if no online directory has a folder.
   Result<Placement> find_folder(const Partition& partition, DirectoryId assigned);
-  // Returns `found`, unless that is no folder or one that never had records, no other replica is known to have the
-  // records, and a stray has the partition's topic id. That stray then becomes the folder, or the refusal names it.
-  // Only at the start, or if may_stray_return (log_manager_strays.cc).
-  Placement take_back_stray(const Partition& partition, const image::Partition& metadata, Placement found);
-  // Returns whether a stray may replace an empty replica of a running broker.
-  bool may_stray_return(const Partition& partition, const image::Partition& metadata) const;
-  // Returns whether a stray may have records that the replica lacks, because no later log has been in the ISR.
-  bool has_unreplaced_stray(const Partition& partition) const;
   // For a new folder. `old`: the partition was in the metadata before this process started.
   Placement choose_directory(const Partition& partition, DirectoryId assigned, bool old);
   // For a replica that this broker does not have yet. It is not kept over a restart.
@@ -75,7 +66,7 @@ class LogManager {
   Result<void> restore_topic_id(const Partition& partition, const Directory& directory);
   // Forgets what the checkpoints say of an earlier partition of that name.
   Result<void> prepare_to_open(const Partition& partition, Directory& directory);
-  Result<std::unique_ptr<log::Log>> create_log(const Partition& partition, Directory& directory,
+  Result<std::unique_ptr<log::Log>> create_log(const Partition& partition, Directory& directory, FolderState state,
                                                const log::LogConfig& config);
   // Undoes a create_log that has failed. False if the folder stays.
   bool remove_new_folder(const Partition& partition, Directory& directory);
@@ -99,8 +90,8 @@ class LogManager {
   // --- deleting (log_manager_deletion.cc). `bytes` is the size of the log, for FileRemover::pending_bytes.
   // `may_be_anywhere`: the partition was offline, and perhaps was never opened.
   void delete_folders(const Partition& partition, bool may_be_anywhere, int64_t bytes = 0);
-  // Instead of that, for a partition that was online. Strays decides whether the folder is removed.
-  void set_folder_aside(const Partition& partition);
+  // Makes strays of the partition's folders instead. `why` completes a sentence about a folder.
+  void set_folders_aside(const Partition& partition, const std::string& why);
   Result<void> delete_folder(const Partition& partition, Directory& directory, int64_t bytes = 0);
   void remove_later(const Directory& directory, std::vector<std::string> paths, int64_t delay_ms, int64_t bytes = 0);
   // Nothing that is to be removed from that directory waits any longer.
@@ -109,16 +100,9 @@ class LogManager {
   void sync_renamed();
 
  private:
-  // Returns whether the partition has no leader, and a stray should take part in the election. The leader whose log
-  // was to replace it may never have run: a new controller elects brokers until their sessions end.
-  bool has_stray_to_compare(const Partition& partition, const image::Partition& metadata) const;
-  // Leaves out the strays that are superseded.
-  std::vector<Strays::Found> strays_with_records(const Partition& partition) const;
   // An operator may have moved the folder to `directory`. Its checkpoint entries then follow it.
   void carry_entries_over(const Partition& partition, Directory& directory);
   void set_aside(Directory& directory, const log::TopicPartition& name, const std::string& why);
-  // Sets aside the unused folder in `unused`, if that is not null, and renames the stray.
-  Result<Directory*> restore_stray(const Partition& partition, const std::string& stray, Directory* unused);
   // The folder becomes a stray that has only its truncated committed records.
   Result<void> reduce_to_kept_records(const Partition& partition, Directory& directory, int64_t bytes);
   Result<void> remove_folder(const Partition& partition, Directory& directory, int64_t bytes);

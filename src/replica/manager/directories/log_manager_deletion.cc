@@ -25,8 +25,20 @@ void LogManager::make_room(const Directory& directory) {
   strays_.remove_now(directory.path);
 }
 
+void LogManager::set_folders_aside(const Partition& partition, const std::string& why) {
+  if (auto* own = directories_.by_path(partition.directory())) --own->partitions;
+  // A partition that was never opened may lie in any directory.
+  for (const auto& directory : directories_.all()) {
+    if (!directory->online()) continue;
+    const auto folder = directory->state->folder_path(partition.topic_partition());
+    if (context_.files.is_directory(folder) && log::is_partition_folder(context_.files, folder))
+      set_aside(*directory, partition.topic_partition(), why);
+    directory->state->forget_made(partition.id().topic, partition.index());
+  }
+}
+
 void LogManager::delete_folders(const Partition& partition, bool may_be_anywhere, int64_t bytes) {
-  if (partition.replica().folder() == Replica::Folder::deferred) {
+  if (partition.replica().folder() == FolderState::absent) {
     --directories_.by_path(partition.directory())->partitions;
     return;
   }

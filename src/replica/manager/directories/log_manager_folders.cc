@@ -9,8 +9,9 @@
 #include "log/segment.h"
 #include "metadata/balance/throttle_marks.h"
 #include "replica/manager/context.h"
+#include "replica/manager/directories/folder_marks.h"
 #include "replica/manager/directories/log_manager.h"
-#include "replica/manager/directories/missing_files.h"
+#include "replica/manager/directories/mount_check.h"
 
 namespace castellan::store {
 
@@ -171,11 +172,16 @@ Result<void> LogManager::prepare_to_open(const Partition& partition, Directory& 
 }
 
 Result<std::unique_ptr<log::Log>> LogManager::create_log(const Partition& partition, Directory& directory,
-                                                         const log::LogConfig& config) {
+                                                         FolderState state, const log::LogConfig& config) {
   TRY_VOID(check_still_mounted(context_.files, directory));
   const auto name = partition.topic_partition();
   directory.state->forget(name);  // what a checkpoint still says is of an earlier one of that name
   const auto folder = directory.state->folder_path(name);
+  if (state != FolderState::whole) {
+    // The mark comes first, so that no crash leaves an empty log that looks whole.
+    TRY_VOID(context_.files.make_directories(folder));
+    TRY_VOID(store_folder_state(context_.files, folder, FolderState::absent, state));
+  }
   TRY_VOID(log::prepare_partition_folder(context_.files, folder, partition.id().topic));
   return log::Log::open(context_.files, folder, config, {.clean_shutdown = true, .now = context_.now().wall});
 }
@@ -183,8 +189,8 @@ Result<std::unique_ptr<log::Log>> LogManager::create_log(const Partition& partit
 // Without its topic id, a folder that stays would be taken for that of the next topic with this name.
 bool LogManager::remove_new_folder(const Partition& partition, Directory& directory) {
   const auto folder = directory.state->folder_path(partition.topic_partition());
-  for (const std::string& file :
-       {log::segment_file_name(0, log::log_suffix), std::string(log::partition_metadata_name)}) {
+  for (const std::string& file : {log::segment_file_name(0, log::log_suffix), std::string(log::partition_metadata_name),
+                                  std::string(log::records_lost_mark)}) {
     if (!context_.files.remove(io::join(folder, file))) break;
   }
   return context_.files.remove(folder).has_value();

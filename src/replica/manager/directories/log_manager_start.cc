@@ -8,6 +8,7 @@
 #include "log/directory/partition_metadata.h"
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
+#include "replica/manager/directories/folder_marks.h"
 #include "replica/manager/directories/log_manager.h"
 
 namespace castellan::store {
@@ -45,29 +46,32 @@ void LogManager::look_at_folder(const std::string& directory_path, const log::Pa
 Result<void> LogManager::drop_incomplete_copies(const Partition& partition, DirectoryId assigned,
                                                 std::vector<Directory*>& found) {
   const auto name = partition.topic_partition();
-  const auto mark_in = [&](const auto* directory) {
-    return io::join(directory->state->folder_path(name), log::incomplete_copy_mark);
+  const auto is_copy = [&](const auto* directory) {
+    return context_.files.exists(io::join(directory->state->folder_path(name), log::incomplete_copy_mark));
   };
-  const auto is_copy = [&](const auto* directory) { return context_.files.exists(mark_in(directory)); };
   if (std::ranges::none_of(found, is_copy)) return {};
-  if (std::ranges::all_of(found, is_copy)) {
+  const bool has_original = !std::ranges::all_of(found, is_copy);
+  if (!has_original) {
     // The original was renamed, so the copy had taken over. Or the original is in a directory that is offline.
     const bool some_away = std::ranges::any_of(directories_.all(), [](const auto& one) { return !one->online(); });
     if (some_away) std::erase_if(found, [&](const auto* directory) { return directory->id != assigned; });
-    if (found.size() != 1) return {};
-    logging::server.warn(
-        "{} is the copy of a move, and its original is gone. If that was removed from log.dirs, the last records may "
-        "be missing",
-        found.front()->state->folder_path(name));
-    return context_.files.remove(mark_in(found.front()));
   }
-  for (auto* directory : std::exchange(found, {})) {
-    if (!is_copy(directory)) {
-      found.push_back(directory);
-      continue;
+  const FolderState after =
+      *next(FolderState::incomplete_copy, has_original ? FolderEvent::original_found : FolderEvent::original_missing);
+  for (auto* directory : std::vector(found)) {
+    if (!is_copy(directory)) continue;
+    if (after == FolderState::absent) {
+      TRY_VOID(delete_folder(partition, *directory));
+      unfinished_moves_[name] = directory->path;
+      std::erase(found, directory);
+    } else if (found.size() == 1 || directory->id == assigned) {
+      const std::string folder = directory->state->folder_path(name);
+      logging::server.warn(
+          "{} is the copy of a move, and its original is gone. If that was removed from log.dirs, the last records may "
+          "be missing",
+          folder);
+      TRY_VOID(store_folder_state(context_.files, folder, FolderState::incomplete_copy, after));
     }
-    TRY_VOID(delete_folder(partition, *directory));
-    unfinished_moves_[name] = directory->path;
   }
   return {};
 }

@@ -9,7 +9,6 @@
 #include "replica/manager/lifecycle/log_reopener.h"
 #include "replica/manager/lifecycle/replica_updates.h"
 #include "replica/manager/lifecycle/resignations.h"
-#include "replica/manager/recovery/loss_mark.h"
 
 namespace castellan::store {
 
@@ -87,19 +86,8 @@ void ImageApplier::run_slice() {
 
 void ImageApplier::run(const image_step::InspectFolder& step) { logs_.look_at_folder(step.directory, step.folder); }
 
-// A log with a lost history gives way to another leader. A stray returns if nothing was copied from that leader.
-bool ImageApplier::needs_other_folder(const Partition& hosted, const image::Partition& metadata) const {
-  const bool is_unused = !hosted.offline() && hosted.log()->log_end_offset() == 0;
-  return must_be_replaced(context_, hosted, metadata) || (is_unused && logs_.may_stray_return(hosted, metadata));
-}
-
 void ImageApplier::run(const image_step::Update& step) {
-  const TopicIdPartition id{step.topic->id, step.index};
-  const Partition* hosted = partitions_.hosted(id);
-  if (!hosted || !needs_other_folder(*hosted, *step.metadata))
-    return updates_.update(*step.topic, step.index, *step.metadata, step.is_old);
-  steps_.emplace_front(image_step::Update{step.topic, step.index, step.metadata, true});
-  run(image_step::Remove{id});
+  updates_.update(*step.topic, step.index, *step.metadata, step.is_old);
 }
 
 void ImageApplier::run(const image_step::AwaitRecoveries& /*step*/) { wait_ = RecoveriesWait{}; }

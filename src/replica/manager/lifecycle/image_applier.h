@@ -46,7 +46,6 @@ class ImageApplier {
 
   std::vector<image_step::InspectFolder> folders() const;
   bool must_wait() const;
-  bool needs_other_folder(const Partition& hosted, const image::Partition& metadata) const;
   void run_slice();
   void run(const image_step::InspectFolder& step);
   void run(const image_step::Update& step);

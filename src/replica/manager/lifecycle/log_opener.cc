@@ -4,23 +4,17 @@
 #include "replica/manager/lifecycle/log_opener.h"
 
 #include "common/base/check.h"
+#include "common/base/shell_word.h"
 #include "common/logging/logger.h"
-#include "log/directory/partition_folder.h"
 #include "replica/manager/context.h"
+#include "replica/manager/directories/folder_changes.h"
 #include "replica/manager/lifecycle/log_reopener.h"
 #include "replica/manager/lifecycle/resignations.h"
 #include "replica/manager/partitions/eligibility_of.h"
-#include "replica/manager/recovery/loss_mark.h"
 
 namespace castellan::store {
 
 namespace {
-
-constexpr const char* advice_for_lost_replica =
-    "It is copied again when another replica leads, which may take an unclean election";
-constexpr const char* advice_for_lost_only_replica =
-    "Restore it and restart this broker. To continue without its records, run kafka-leader-election.sh "
-    "--election-type unclean. Under a controller of Apache Kafka, create an empty folder and restart instead";
 
 // Other replicas would truncate their logs to match this one, without a comparison.
 bool is_relied_on(NodeId self, const image::Partition& metadata) {
@@ -28,7 +22,94 @@ bool is_relied_on(NodeId self, const image::Partition& metadata) {
          (metadata.leader() == self || eligibility_of(self, metadata).counts_as_complete());
 }
 
+// Logs that these offsets were on disk at the last stop, and are missing now.
+void log_lost_offsets(const Partition& partition, const image::Partition& metadata, int64_t from, int64_t end) {
+  if (from >= end || metadata.replicas().size() < 2) return;
+  logging::server.error(
+      "{}: the records from offset {} to {} are gone here; they are copied again when another replica leads",
+      partition.name(), from, end - 1);
+}
+
+std::string why_lost(const FoundReplica& found, const image::Partition& metadata) {
+  if (found.lost_folder.empty()) return "its folder is lost. Restart this broker, so that no election waits for it";
+  return fmt::format("its folder {} is lost. {}", found.lost_folder,
+                     metadata.replicas().size() > 1
+                         ? "It is copied again when another replica leads, which may take an unclean election"
+                         : "Restore it and restart this broker. To continue without its records, run "
+                           "kafka-leader-election.sh --election-type unclean. Under a controller of Apache Kafka, "
+                           "create an empty folder and restart instead");
+}
+
+std::string why_beside_strays(const std::vector<std::string>& strays) {
+  const bool is_one = strays.size() == 1;
+  return fmt::format(
+      "it has no records, but {} {} its topic id. To serve those records, stop this broker and run: castellan storage "
+      "adopt --config server.properties {}. To continue without them, move each stray out of the log directories and "
+      "restart this broker. See doc/operations/runbooks/stray-replicas.md",
+      is_one ? "the stray " + strays.front() : fmt::format("the strays {}", fmt::join(strays, " and ")),
+      is_one ? "has" : "have", is_one ? shell_word(strays.front()) : "STRAY");
+}
+
 }  // namespace
+
+void LogOpener::open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
+  const auto opened = try_open_or_create(partition, metadata, old);
+  if (opened) return;
+  if (!partition.reopening()) partition.set_reopening(std::make_shared<Reopening>());
+  partition.reopening()->old = old;
+  partitions_.reopener().on_open_failed(partition, opened.error());
+}
+
+// An error is worth another attempt. What is refused stays offline.
+Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
+  if (auto reason = why_not_served(partition)) return refuse(partition, std::move(*reason));
+
+  TRY(FoundReplica found, find_replica(context_, logs_, partition, metadata));
+  if (!found.refusal.empty()) return refuse(partition, std::move(found.refusal));
+  found.facts.is_new = !old;
+  if (found.facts.state == FolderState::absent && was_seen_before(partition, metadata, old))
+    found.facts.state = FolderState::lost;
+
+  const auto decision = decide_open(eligibility_of(context_.node_id, metadata), found.facts);
+
+  return act(partition, metadata, decision, std::move(found));
+}
+
+// The folder of such a replica has gone since a failed attempt to open it. Only a new registration ends its
+// eligibility.
+bool LogOpener::was_seen_before(const Partition& partition, const image::Partition& metadata, bool old) const {
+  const FolderState known = partition.replica().folder();
+  return known == FolderState::lost ||
+         (has_started() && old && known == FolderState::whole && is_relied_on(context_.node_id, metadata));
+}
+
+Result<void> LogOpener::act(Partition& partition, const image::Partition& metadata, partition::OpenDecision decision,
+                            FoundReplica found) {
+  using Action = partition::OpenDecision::Action;
+  if (decision.action == Action::open) return open(partition, std::move(found), metadata);
+  if (!has_started()) log_lost_offsets(partition, metadata, 0, found.synced_end);
+  if (decision.action == Action::wait && decision.state != FolderState::absent) {
+    set_state(partition, metadata, decision.state);
+    return refuse(partition,
+                  decision.state == FolderState::lost ? why_lost(found, metadata) : why_beside_strays(found.strays));
+  }
+  const DirectoryId assigned = metadata.directory_of(context_.node_id);
+  LogManager::Placement chosen = logs_.choose_directory(partition, assigned, !found.facts.is_new);
+  if (!chosen.directory) return refuse(partition, std::move(chosen.refusal));
+  set_state(partition, metadata, decision.state);
+  if (decision.action == Action::create) return create(partition, *chosen.directory);
+  await_leader(partition, *chosen.directory, assigned);
+  return {};
+}
+
+void LogOpener::set_state(Partition& partition, const image::Partition& metadata, FolderState state) {
+  partition.step(Replica::FolderFound{state});
+  note_state(metadata, state);
+}
+
+void LogOpener::note_state(const image::Partition& metadata, FolderState state) {
+  if (!has_started()) eligible_in_error_ |= must_register_as_crashed(eligibility_of(context_.node_id, metadata), state);
+}
 
 log::OpenOptions LogOpener::open_options(const LogDirectories::Directory& directory, const Partition& partition,
                                          const image::Partition& metadata) const {
@@ -54,19 +135,10 @@ void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDi
   partitions_.check_claimed(partition);
   CHECK(partition.offline(), "{} has a log already", partition.name());
   place(partition, directory);
-  const auto synced = directory.state->recovery_points.find(partition.topic_partition());
-  const bool lacks_synced = partition.log_id().number == 0 && synced != directory.state->recovery_points.end() &&
-                            log->log_end_offset() < synced->second;
   if (partition.set_log(context_.now().monotonic, std::move(log), directory.path).has_recovered) {
     logging::server.info("{} is online again", partition.name());
     context_.metrics.log_recoveries.add();
   }
-  if (partition.replica().folder() == Replica::Folder::recreated) write_loss_mark(context_, partition);
-  else if (partition.log()->lost_end() > 0) store_lost_end(context_, partition);
-  else if (lacks_synced || partition.replica().is_incomplete())
-    mark_folder(context_, partition, Replica::Folder::shortened);
-  // Such a folder can be a stray or a restored copy, whose high watermark is lost.
-  if (partition.replica().folder() == Replica::Folder::shortened) partition.log()->distrust_stored_high_watermark();
   partitions_.collect_removals(partition);
   partitions_.note_damage(partition);
   partitions_.lower_checkpoints(partition);
@@ -77,32 +149,43 @@ void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDi
     partitions_.resignations().report(partition, directory.id);
 }
 
-Result<void> LogOpener::open(Partition& partition, LogManager::Placement found, const image::Partition& metadata) {
+Result<void> LogOpener::note_loss(Partition& partition, const image::Partition& metadata, const log::Log& log) {
+  const log::OffsetsByPartition& synced = logs_.directories().by_path(partition.directory())->state->recovery_points;
+  const auto entry = synced.find(partition.topic_partition());
+  const bool lacks_synced =
+      partition.log_id().number == 0 && entry != synced.end() && log.log_end_offset() < entry->second;
+  if (!lacks_synced && log.lost_end() == 0 && !partition.replica().is_incomplete()) return {};
+  note_state(metadata, FolderState::records_lost);
+  const auto recorded = record_loss(context_, partition, log);
+  if (recorded || metadata.replicas().size() > 1) return recorded;
+  // No election compares an only replica.
+  logging::server.warn("{}", recorded.error().message);
+  partition.step(FolderEvent::loss_found);
+  return {};
+}
+
+Result<void> LogOpener::open(Partition& partition, FoundReplica found, const image::Partition& metadata) {
   LogDirectories::Directory& directory = *found.directory;
   place(partition, directory);
+  set_state(partition, metadata, found.facts.state);
+  partition.set_lost_end(std::max(partition.lost_end(), found.lost_end));
   if (found.listing.empty()) TRY_VOID(logs_.restore_topic_id(partition, directory));
   TRY_VOID(logs_.prepare_to_open(partition, directory));
-  auto options = open_options(directory, partition, metadata);
-  if (found.was_stray && has_started()) options.clean_shutdown = false;  // Its scan must not hold the reactor.
+  const auto options = open_options(directory, partition, metadata);
   // The entry in memory equals the one in the file until the partition has had a log.
   if (partition.log_id().number == 0) partition.raise_stored_log_start(options.log_start_offset);
   if (!partition.reopening()) partition.set_reopening(std::make_shared<Reopening>());
   partition.reopening()->options = options;
-  if (is_relied_on(context_.node_id, metadata)) {
-    // A running broker does not register again, so a replica that has lost records must resign.
-    if (has_started()) partition.reopening()->expected_end = options.recovery_point;
-    eligible_in_error_ |= found.was_stray || partition.has_lost_history();
-    // Somebody has copied the folder here. After a resignation, the controller cannot see the change of directory.
-    eligible_in_error_ |= metadata.directory_of(context_.node_id) == directory_lost && !options.had_records &&
-                          !directory.state->recovery_points.contains(partition.topic_partition());
-  }
-  const auto folder = directory.state->folder_path(partition.topic_partition());
-  TRY_VOID(read_loss_mark(context_, partition, folder, found.listing));
+  // A running broker does not register again, so a replica that has lost records must resign.
+  if (has_started() && is_relied_on(context_.node_id, metadata))
+    partition.reopening()->expected_end = options.recovery_point;
   std::unique_ptr<log::Log> opened;
   if (options.clean_shutdown) {
-    TRY(opened, open_folder(*partition.reopening(), context_.files, folder, partitions_.log_config_of(partition),
-                            std::move(found.listing)));
-    note_loss(partition, metadata, opened->log_end_offset(), options.recovery_point);
+    TRY(opened,
+        open_folder(*partition.reopening(), context_.files, directory.state->folder_path(partition.topic_partition()),
+                    partitions_.log_config_of(partition), std::move(found.listing)));
+    log_lost_offsets(partition, metadata, opened->log_end_offset(), options.recovery_point);
+    TRY_VOID(note_loss(partition, metadata, *opened));
     if (!opened->segments().lacks_indexes() && opened->log_end_offset() >= partition.reopening()->expected_end) {
       serve(partition, std::move(opened), directory);
       return {};
@@ -122,11 +205,13 @@ Result<void> LogOpener::create(Partition& partition, LogDirectories::Directory& 
   for (const auto& other : logs_.directories().all()) {
     if (other.get() != &first && !logs_.directories().is_cordoned(*other)) candidates.push_back(other.get());
   }
+  const FolderState state = partition.replica().folder();
   Error last;
   for (auto* directory : candidates) {
     if (!directory->online()) continue;
-    auto made = logs_.create_log(partition, *directory, partitions_.log_config_of(partition));
+    auto made = logs_.create_log(partition, *directory, state, partitions_.log_config_of(partition));
     if (made) {
+      if (state != FolderState::whole) sync_folder_later(context_, partition, (*made)->folder().directory());
       serve(partition, std::move(*made), *directory);
       return {};
     }
@@ -138,111 +223,39 @@ Result<void> LogOpener::create(Partition& partition, LogDirectories::Directory& 
   return unexpected(std::move(last));
 }
 
-void LogOpener::open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
-  const auto opened = try_open_or_create(partition, metadata, old);
-  if (opened) return;
-  if (!partition.reopening()) partition.set_reopening(std::make_shared<Reopening>());
-  partition.reopening()->old = old;
-  partitions_.reopener().on_open_failed(partition, opened.error());
-}
-
-Result<void> LogOpener::check_history(Partition& partition, const image::Partition& metadata,
-                                      LogManager::Placement& found) {
-  if (!found.directory) return {};
-  const std::string folder = found.directory->state->folder_path(partition.topic_partition());
-  partition.set_lost_history(found.listing.empty() ? context_.files.exists(io::join(folder, log::lost_history_mark))
-                                                   : log::has_entry(found.listing, log::lost_history_mark));
-  if (!must_be_replaced(context_, partition, metadata)) return {};
-  logs_.set_folder_aside(partition);
-  partition.set_directory({});
-  if (context_.files.exists(folder)) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} cannot be set aside", folder);
-  partition.set_lost_history(false);
-  found = {};
-  return {};
-}
-
-// An error is worth another attempt. What is refused stays offline.
-Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
-  const auto name = partition.topic_partition();
-  const auto refused = [&](std::string reason) {
-    refuse(partition, std::move(reason));
-    return Result<void>{};
-  };
-  if (auto reason = why_not_served(partition)) return refused(std::move(*reason));
-  const auto assigned = metadata.directory_of(context_.node_id);
-  TRY(auto found, logs_.find_folder(partition, assigned));
-  if (!has_started() || logs_.may_stray_return(partition, metadata))
-    found = logs_.take_back_stray(partition, metadata, std::move(found));
-  TRY_VOID(check_history(partition, metadata, found));
-  if (found.directory) return open(partition, std::move(found), metadata);
-  if (found.is_ambiguous) partition.step(Replica::FolderMissing{Replica::Folder::ambiguous});
-  if (!found.refusal.empty()) return refused(found.refusal);
-  const auto eligibility = eligibility_of(context_.node_id, metadata);
-  const auto note_missing = [&](const partition::MissingFolder& missing) {
-    partition.step(Replica::FolderMissing{missing.outcome});
-    eligible_in_error_ |= missing.registers_as_crashed;
-  };
-  // The folder has gone since a failed attempt to open it. Only a new registration ends its replica's eligibility.
-  const bool needs_restart = has_started() && old && partition.replica().folder() == Replica::Folder::present &&
-                             is_relied_on(context_.node_id, metadata);
-  // make_lost_folder has decided on a new folder, and keeps the replica out of elections.
-  const bool is_decided =
-      partition.replica().folder() == Replica::Folder::recreated && partition.replica().is_incomplete();
-  for (auto& directory : logs_.directories().all()) {
-    if (!directory->online() || is_decided) continue;
-    const bool made = directory->state->made(partition.id().topic, partition.index());
-    // Only the checkpoints record a folder that Apache Kafka made, by its name.
-    if (!has_started() && (made || eligibility.counts_as_complete()))
-      note_loss(partition, metadata, 0, open_options(*directory, partition, metadata).recovery_point);
-    const auto missing = decide_missing_folder(eligibility, made || needs_restart);
-    if (missing.outcome != Replica::Folder::lost) continue;
-    note_missing(missing);
-    const auto* way_out = needs_restart ? "Restart this broker, so that no election waits for this replica"
-                          : metadata.replicas().size() > 1 ? advice_for_lost_replica
-                                                           : advice_for_lost_only_replica;
-    return refused(fmt::format("its folder {} is lost. {}", directory->state->folder_path(name), way_out));
-  }
-  LogManager::Placement chosen = logs_.choose_directory(partition, assigned, old);
-  auto* directory = chosen.directory;
-  if (!directory) return refused(std::move(chosen.refusal));
-  if (old && !is_decided) note_missing(decide_missing_folder(eligibility, false));
-  if (partition.replica().folder() != Replica::Folder::deferred) return create(partition, *directory);
-  place(partition, *directory);
+void LogOpener::await_leader(Partition& partition, LogDirectories::Directory& directory, DirectoryId assigned) {
+  place(partition, directory);
   partition.set_reopening(nullptr);
   partition.set_offline(Replica::Refused{}, "it has no folder, and gets one when the partition has a leader");
-  if (assigned != directory->id) partitions_.resignations().report(partition, directory->id);
-  return {};
+  if (assigned != directory.id) partitions_.resignations().report(partition, directory.id);
 }
 
-void LogOpener::refuse(Partition& partition, std::string reason) {
+Result<void> LogOpener::refuse(Partition& partition, std::string reason) {
   partition.set_reopening(nullptr);
   logging::server.error("{} is offline: {}", partition.name(), reason);
   context_.metrics.metadata_errors.add();
   partition.set_offline(Replica::Refused{}, std::move(reason));
   partitions_.resignations().report_offline(partition);
+  return {};
 }
 
-void LogOpener::note_loss(const Partition& partition, const image::Partition& metadata, int64_t from, int64_t end) {
-  if (from >= end || metadata.replicas().size() < 2) return;
-  logging::server.error(
-      "{}: the records from offset {} to {} are gone here; they are copied again when another replica leads",
-      partition.name(), from, end - 1);
-  eligible_in_error_ |= eligibility_of(context_.node_id, metadata).counts_as_complete();
-}
-
-bool LogOpener::make_lost_folder(Partition& partition, const image::Partition& metadata) {
+bool LogOpener::review_folder(Partition& partition, const image::Partition& metadata) {
   const auto eligibility = eligibility_of(context_.node_id, metadata);
-  if (!is_folder_due(eligibility, partition.replica().folder())) return false;
-  // A member of the ELR would be elected without a comparison, so it keeps its resignation until it has caught up.
-  const bool is_eligible =
-      partition.replica().folder() == Replica::Folder::ambiguous && eligibility.counts_as_complete();
-  if (is_eligible) partition.step(Replica::RecordsLost{});
-  partition.step(Replica::FolderMissing{Replica::Folder::recreated});
+  const FolderState state = partition.replica().folder();
+  if (partition.offline()) {
+    if (!is_folder_due(eligibility, state)) return false;
+  } else {
+    const bool leads_without_records =
+        may_lack_records(state) && partition.log()->log_end_offset() == 0 && metadata.leader() == context_.node_id;
+    if (!leads_without_records ||
+        logs_.strays().find_with_records(partition.topic_partition(), partition.id().topic).empty())
+      return false;
+    partitions_.take_offline(partition, "it has no records");
+  }
   open_or_create(partition, metadata, true);
   if (partition.offline()) return false;
   // Also where the metadata names this directory: the report of the loss may be on its way.
-  if (!is_eligible)
-    partitions_.resignations().report(partition, logs_.directories().by_path(partition.directory())->id);
+  partitions_.resignations().report(partition, logs_.directories().by_path(partition.directory())->id);
   return true;
 }
 

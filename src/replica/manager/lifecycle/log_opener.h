@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Gives a replica its log: it opens the folder where it lies, creates a new one, or refuses the replica.
+// Gives a replica its log. It gathers what the log directories have of the replica (find_replica.h), lets
+// partition::decide_open decide, and then opens the folder, creates one, or keeps the replica offline.
 //
 // It also notices what was lost while the broker was down. If the controller counts on such a replica, a starting
 // broker registers again as after a crash (KIP-966). In a running broker the replica resigns or stays offline.
@@ -10,6 +11,7 @@
 
 #pragma once
 
+#include "replica/manager/directories/find_replica.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
@@ -21,8 +23,11 @@ class LogOpener {
 
   // `old`: the partition was in the metadata before this process started, so its records may lie somewhere.
   void open_or_create(Partition& partition, const image::Partition& metadata, bool old);
-  // Replaces a missing folder if the metadata allows that by now. Returns whether the partition has got a log.
-  bool make_lost_folder(Partition& partition, const image::Partition& metadata);
+  // Decides again about a replica without records, whose metadata has changed. Returns whether it has got a log.
+  bool review_folder(Partition& partition, const image::Partition& metadata);
+  // Stores the state records_lost if `log` has lost its end. After an error the log must not serve, because that would
+  // lower the checkpoints which show the loss.
+  Result<void> note_loss(Partition& partition, const image::Partition& metadata, const log::Log& log);
   // Hands an open log to the partition.
   void serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory);
   // Returns why this broker cannot serve a topic with these settings.
@@ -39,15 +44,19 @@ class LogOpener {
   log::OpenOptions open_options(const LogDirectories::Directory& directory, const Partition& partition,
                                 const image::Partition& metadata) const;
   Result<void> try_open_or_create(Partition& partition, const image::Partition& metadata, bool old);
-  // Reads the mark of a lost history. If that log must be replaced, sets it aside and empties `found`.
-  Result<void> check_history(Partition& partition, const image::Partition& metadata, LogManager::Placement& found);
-  Result<void> open(Partition& partition, LogManager::Placement found, const image::Partition& metadata);
+  bool was_seen_before(const Partition& partition, const image::Partition& metadata, bool old) const;
+  Result<void> act(Partition& partition, const image::Partition& metadata, partition::OpenDecision decision,
+                   FoundReplica found);
+  Result<void> open(Partition& partition, FoundReplica found, const image::Partition& metadata);
   // Creates the log in `first`, or in another directory if that one fails.
   Result<void> create(Partition& partition, LogDirectories::Directory& first);
+  // Keeps the replica offline until its partition has a leader. It will then get a folder in `directory`.
+  void await_leader(Partition& partition, LogDirectories::Directory& directory, DirectoryId assigned);
+  void set_state(Partition& partition, const image::Partition& metadata, FolderState state);
+  void note_state(const image::Partition& metadata, FolderState state);
   void place(Partition& partition, LogDirectories::Directory& directory);
-  void refuse(Partition& partition, std::string reason);
-  // These offsets were on disk at the last stop, and are missing now.
-  void note_loss(const Partition& partition, const image::Partition& metadata, int64_t from, int64_t end);
+  // Keeps the replica offline. Returns success, because another attempt would not help.
+  Result<void> refuse(Partition& partition, std::string reason);
 
   Context& context_;
   ReplicaManager& partitions_;

@@ -10,7 +10,6 @@
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/log_opener.h"
 #include "replica/manager/lifecycle/resignations.h"
-#include "replica/manager/recovery/loss_mark.h"
 #include "system/io/change_queue.h"
 
 namespace castellan::store {
@@ -219,6 +218,13 @@ bool LogReopener::on_reopened(Partition& partition, std::unique_ptr<log::Log> lo
   } else if (reopening.log && reopening.options.known_end > 0) {
     partition.step(Replica::LossAccepted{});  // it is the last in sync, and has gone on behind what it lost
   }
+  if (const auto noted = partitions_.opener().note_loss(partition, partition.metadata(), *log); !noted) {
+    context_.lines.complain(noted.error().message);
+    partition.set_offline(Replica::OpenPostponed{Replica::Cause::failure}, noted.error().message);
+    partitions_.fail_directory(*directory, noted.error());
+    partitions_.resignations().update(partition);
+    return false;
+  }
   if (reopening.log) partition.repairs().damage_noted = reopening.options.known_damage.size();
   log->set_config(partitions_.log_config_of(partition));
   partitions_.opener().serve(partition, std::move(log), *directory);
@@ -236,7 +242,6 @@ void LogReopener::resume_serving(Partition& partition) {
   partitions_.act(partition, partition.state().reopen(now.monotonic, log.log_end_offset(), log.high_watermark()));
   partitions_.start_leader_epoch(partition);
   if (partition.offline()) return;
-  end_lost_history(context_, partition);
   if (partition.is_internal() && partition.leads()) listener_.on_leadership(partition, true);
   listener_.on_new_leader(partition);
   if (!partition.offline()) listener_.on_unverified(partition);

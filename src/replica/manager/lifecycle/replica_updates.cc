@@ -9,11 +9,12 @@
 #include "common/config/throttled_replicas.h"
 #include "common/logging/logger.h"
 #include "replica/manager/context.h"
+#include "replica/manager/directories/folder_changes.h"
 #include "replica/manager/lifecycle/log_opener.h"
 #include "replica/manager/lifecycle/log_reopener.h"
 #include "replica/manager/lifecycle/resignations.h"
+#include "replica/manager/partitions/eligibility_of.h"
 #include "replica/manager/recovery/archive_wait.h"
-#include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::store {
@@ -26,6 +27,17 @@ void protect_catalog(config::TopicConfig& config, const config::ConfigMap& setti
   config.flush_messages = 1;
   if (!settings.contains("retention.ms")) config.retention_ms = -1;
   if (!settings.contains("retention.bytes")) config.retention_bytes = -1;
+}
+
+// Returns whether the replica, which was reassigned away, may have records that its successors lack.
+bool may_have_only_copy(NodeId self, const Partition& partition, const image::Partition& now) {
+  if (!partition.offline() && partition.log()->maybe_committed_end() > 0) return true;
+  const image::Partition& known = partition.metadata();
+  // An offline replica knows the latest epoch, but its log has not followed that leader.
+  const bool may_have_missed_election = partition.offline() ||
+                                        now.leader_epoch().value > known.leader_epoch().value + 1 ||
+                                        now.recovery() == image::LeaderRecoveryState::RECOVERING;
+  return may_have_missed_election && !image::contains(known.adding(), self);
 }
 
 }  // namespace
@@ -89,13 +101,11 @@ void ReplicaUpdates::update(const image::Topic& topic, int32_t index, const imag
   }
   // The metadata may be older than the state that the leader and the controller have agreed on since.
   if (!fresh && metadata.partition_epoch() < slot->state().partition_epoch()) return;
-  const bool rebuilt = !fresh && partitions_.opener().make_lost_folder(*slot, metadata);
-  const bool is_in_isr =
-      metadata.leader() != no_node && image::contains(metadata.isr(), context_.node_id) && !slot->offline();
-  if (is_in_isr && !slot->replica().is_incomplete() && !begin_archive_wait(context_, *slot, metadata))
-    mark_in_sync(context_, *slot);
-  // An ISR from before the open says nothing about a folder that the open has created.
-  if (is_in_isr && !fresh) logs_.strays().supersede(slot->topic_partition(), topic.id);
+  const bool rebuilt = !fresh && partitions_.opener().review_folder(*slot, metadata);
+  if (!slot->offline() && !slot->replica().is_incomplete() && !begin_archive_wait(context_, *slot, metadata) &&
+      is_in_sync(eligibility_of(context_.node_id, metadata), slot->config().min_insync_replicas,
+                 slot->log()->maybe_committed_end() > 0))
+    change_folder_state(context_, *slot, FolderEvent::in_sync);
   // The controller elects when it learns of a directory, but from its earlier state. So the report is sent twice.
   const auto assigned = metadata.directory_of(context_.node_id);
   // Images can be skipped, and with them the state in which the directory was lost.
@@ -120,7 +130,6 @@ void ReplicaUpdates::apply_metadata(Partition& partition, const image::Partition
   });
   auto effects = partition.set_metadata(context_.now().monotonic, metadata, context_.image().cluster);
   const bool leads = partition.leads();
-  end_lost_history(context_, partition);
   const bool new_epoch = epoch_before != partition.leader_epoch();
   if (new_epoch) {
     partition.repairs().on_new_leader_epoch();
@@ -142,10 +151,6 @@ void ReplicaUpdates::apply_metadata(Partition& partition, const image::Partition
 
 void ReplicaUpdates::on_brokers_changed() {
   for (const auto& [id, partition] : partitions_.all()) {
-    // A folder can be due at the start, after which the partition's metadata need not change again.
-    if (partition->replica().folder() == Replica::Folder::ambiguous &&
-        partitions_.opener().make_lost_folder(*partition, image::Partition(partition->metadata())))
-      partitions_.reopener().resume_serving(*partition);
     if (!partition->leads() || partition->metadata().replicas().size() < 2) continue;
     partitions_.act(*partition,
                     partition->set_metadata(context_.now().monotonic, partition->metadata(), context_.image().cluster));
@@ -164,16 +169,12 @@ void ReplicaUpdates::remove(const TopicIdPartition& id) {
   if (led && partition->is_internal()) listener_.on_leadership(*partition, false);
   partition->waiting.look();
   const int64_t bytes = partition->offline() ? 0 : static_cast<int64_t>(partition->log()->segments().bytes());
+  const image::Partition* now = context_.image().topics.partition({id.topic, id.index});
+  const bool must_stay = now != nullptr && may_have_only_copy(context_.node_id, *partition, *now);
   const bool was_offline = partition->set_offline(Replica::Removed{}, "it is deleted") == nullptr;
   partition->set_reopening(nullptr);
-  // A replica that has missed an election may have records that its successors lack. The metadata log tells.
-  // An offline replica knows the latest epoch, but its log has not followed that leader.
-  const image::Partition* now = context_.image().topics.partition({id.topic, id.index});
-  const image::Partition& known = partition->metadata();
-  const bool may_have_missed_election = now &&
-                                        (was_offline || now->leader_epoch().value > known.leader_epoch().value + 1) &&
-                                        !image::contains(known.adding(), context_.node_id);
-  if (may_have_missed_election || (now && partition->has_lost_history())) logs_.set_folder_aside(*partition);
+  if (must_stay)
+    logs_.set_folders_aside(*partition, "was reassigned, and may have records that the other replicas lack");
   else logs_.delete_folders(*partition, was_offline, bytes);
 }
 

@@ -201,7 +201,7 @@ void Resignations::report_offline(Partition& partition) {
   const auto* metadata = context_.image().topics.partition({partition.id().topic, partition.index()});
   // A single replica stays the leader, and returns the error to its clients. Without its folder it resigns, so that an
   // operator can accept the loss by an unclean election.
-  if (!metadata || (metadata->replicas().size() < 2 && partition.replica().folder() != Replica::Folder::lost)) return;
+  if (!metadata || (metadata->replicas().size() < 2 && partition.replica().folder() != FolderState::lost)) return;
   // The heartbeats report an offline directory.
   const auto* directory = logs_.directories().by_id(metadata->directory_of(context_.node_id));
   if (!directory || directory->online()) report(partition, directory_lost);

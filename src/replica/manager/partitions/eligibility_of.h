@@ -17,8 +17,7 @@ inline partition::Eligibility eligibility_of(NodeId self, const image::Partition
           .isr = metadata.isr(),
           .elr = metadata.elr(),
           .is_recovering = metadata.recovery() == image::LeaderRecoveryState::RECOVERING,
-          .is_unassigned = metadata.directory_of(self) == directory_unassigned,
-          .has_resigned = metadata.directory_of(self) == directory_lost};
+          .is_unassigned = metadata.directory_of(self) == directory_unassigned};
 }
 
 }  // namespace castellan::store

@@ -8,7 +8,6 @@
 #include "common/base/check.h"
 #include "common/base/planted_fault.h"
 #include "metadata/image/image.h"
-#include "replica/manager/recovery/archive_wait.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::store {
@@ -63,6 +62,7 @@ std::span<const log::DamagedRange> Partition::damage() const {
 partition::ReplicaActions Partition::step(const Replica::Event& event) {
   const auto actions = replica_.step(event);
   CHECK((replica_.phase() == Replica::Phase::serving) == (log_ != nullptr), "event {} of {}", event.index(), name());
+  if (log_) log_->trust_stored_high_watermark(replica_.folder() != FolderState::records_lost);
   return actions;
 }
 
@@ -125,6 +125,16 @@ void Partition::set_config(const config::TopicConfig& config, int64_t producer_i
   config_ = config;
   rules_ = std::make_shared<const record::ProduceRules>(produce_rules(config, name()));
   if (log_) log_->set_config(log_config(config, producer_id_expiration_ms));
+}
+
+// Nothing was uploaded before the first leader epoch. An incomplete replica resigns, and does not wait.
+bool may_lack_archive(const Partition& partition, int32_t leader_epoch) {
+  const bool has_no_local_records = partition.log()->segments().start_offset() == partition.log()->log_end_offset();
+  return partition.config().remote.is_enabled && leader_epoch > 0 && (has_no_local_records || !partition.replica().is_incomplete());
+}
+
+bool awaits_archive(const Partition& partition) {
+  return partition.replica().folder() != FolderState::whole && !partition.offline() && partition.leads() && may_lack_archive(partition, partition.leader_epoch());
 }
 
 ErrorCode why_not_hosted(const image::Image& image, TopicId topic, int32_t index) {

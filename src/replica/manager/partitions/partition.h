@@ -24,8 +24,8 @@
 #include "protocol/record/validate.h"
 #include "replica/manager/partitions/partition_mutex.h"
 #include "replica/manager/partitions/recent_batches.h"
+#include "replica/manager/partitions/repair_progress.h"
 #include "replica/manager/partitions/waiting.h"
-#include "replica/manager/recovery/repair_progress.h"
 #include "replica/manager/topic_metrics.h"
 #include "replica/state/partition_state.h"
 #include "replica/state/replica.h"
@@ -44,6 +44,8 @@ struct LogId {
   uint64_t number = 0;
 };
 
+using partition::FolderEvent;
+using partition::FolderState;
 using partition::Replica;
 struct Reopening;
 
@@ -195,12 +197,9 @@ class Partition {
   // The topic's settings name this replica as one whose copying may be slowed down (KIP-73).
   bool is_throttled_as_leader() const { return throttled_.first; }
   bool is_throttled_as_follower() const { return throttled_.second; }
-  // The former end of an only replica that has lost records, or 0 (replica/manager/recovery/loss_mark.h).
+  // The former end of an only replica that has lost records, or 0 (replica/manager/directories/folder_marks.h).
   int64_t lost_end() const { return lost_end_; }
   void set_lost_end(int64_t offset) { lost_end_ = offset; }
-  // The folder has log::lost_history_mark. Such a log may lead, but must not follow.
-  bool has_lost_history() const { return has_lost_history_; }
-  void set_lost_history(bool has_mark) { has_lost_history_ = has_mark; }
   const FetchPermit& fetch_permit() const { return fetch_permit_; }
   void set_fetch_permit(const FetchPermit& permit) { fetch_permit_ = permit; }
   RecentBatches& recent_batches() { return recent_batches_; }
@@ -248,12 +247,15 @@ class Partition {
   partition::PartitionState state_;
   std::optional<MonotonicTime> elected_at_;
   int64_t lost_end_ = 0;
-  bool has_lost_history_ = false;
   bool internal_ = false;
   config::TopicConfig config_;
   std::shared_ptr<const record::ProduceRules> rules_;
 };
 
+// Returns whether a tiered replica that leads in this epoch may lack uploaded records. The partition has a log.
+bool may_lack_archive(const Partition& partition, int32_t leader_epoch);
+// Returns whether the leader serves nothing until it has checked the remote tier (recovery/archive_wait.h).
+bool awaits_archive(const Partition& partition);
 // For a client that asks for a partition which this broker does not keep.
 ErrorCode why_not_hosted(const image::Image& image, TopicId topic, int32_t index);
 log::LogConfig log_config(const config::TopicConfig& config, int64_t producer_id_expiration_ms);

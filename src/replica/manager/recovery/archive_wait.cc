@@ -5,22 +5,12 @@
 
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
+#include "replica/manager/directories/folder_changes.h"
 #include "replica/manager/partitions/partition.h"
-#include "replica/manager/recovery/loss_mark.h"
 
 namespace castellan::store {
 
 namespace {
-
-bool has_no_local_records(const Partition& partition) {
-  return partition.log()->segments().start_offset() == partition.log()->log_end_offset();
-}
-
-// Nothing was uploaded before the first leader epoch. An incomplete replica resigns, and does not wait.
-bool may_lack_archive(const Partition& partition, int32_t leader_epoch) {
-  return partition.config().remote.is_enabled && leader_epoch > 0 &&
-         (has_no_local_records(partition) || !partition.replica().is_incomplete());
-}
 
 // An operator or the topic's setting has given up the records of a replica that is down. As in Apache Kafka, that
 // includes its uploads.
@@ -46,23 +36,15 @@ bool is_elected_without_proof(const Context& context, const Partition& partition
 
 }  // namespace
 
-bool awaits_archive(const Partition& partition) {
-  return partition.replica().folder() != Replica::Folder::present && !partition.offline() && partition.leads() &&
-         may_lack_archive(partition, partition.leader_epoch());
-}
-
 bool begin_archive_wait(Context& context, Partition& partition, const image::Partition& metadata) {
   if (metadata.leader() != context.node_id || !may_lack_archive(partition, metadata.leader_epoch().value)) return false;
-  using enum Replica::Folder;
-  const Replica::Folder folder = partition.replica().folder();
-  if (folder == recreated && has_no_local_records(partition)) mark_folder(context, partition, shortened);
-  else if (folder != shortened && is_elected_without_proof(context, partition, metadata))
-    mark_folder(context, partition, folder == recreated ? shortened : unconfirmed);
-  return partition.replica().folder() == shortened || partition.replica().folder() == unconfirmed;
+  if (is_elected_without_proof(context, partition, metadata))
+    change_folder_state(context, partition, FolderEvent::elected_without_proof);
+  return partition.replica().folder() != FolderState::whole;
 }
 
 void end_archive_wait(Context& context, Partition& partition) {
-  mark_in_sync(context, partition);
+  change_folder_state(context, partition, FolderEvent::in_sync);
   partition.waiting.look();
 }
 

@@ -4,9 +4,9 @@
 // A leader of a tiered partition that may lack uploaded records *awaits its archive*: it serves nothing until
 // broker/tier has let it continue behind the remote segments. It would otherwise give their offsets to new records.
 //
-// The loss mark (loss_mark.h) stays meanwhile, so the wait survives a restart.
+// The folder is not whole meanwhile, so the wait survives a restart. awaits_archive is in partitions/partition.h.
 //
-// Reactor 0, unless a function says otherwise.
+// Reactor 0.
 
 #pragma once
 
@@ -19,8 +19,6 @@ namespace castellan::store {
 struct Context;
 class Partition;
 
-// Any reactor that has locked the partition.
-bool awaits_archive(const Partition& partition);
 // It precedes the application of that metadata, and returns whether the replica then waits. The partition has a log.
 bool begin_archive_wait(Context& context, Partition& partition, const image::Partition& metadata);
 void end_archive_wait(Context& context, Partition& partition);

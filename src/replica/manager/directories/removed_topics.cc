@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "replica/manager/directories/deleted_replicas.h"
+#include "replica/manager/directories/removed_topics.h"
 
 #include <algorithm>
 #include <functional>
 
 #include "common/logging/logger.h"
 #include "metadata/image/metadata_batch.h"
-#include "metadata/image/partition.h"
 #include "protocol/record/batch.h"
 
 namespace castellan::store {
@@ -48,37 +47,14 @@ Result<void> visit_metadata_log(io::FileSystem& files, const std::string& folder
 
 }  // namespace
 
-std::set<TopicIdPartition> find_deleted_replicas(io::FileSystem& files, const std::string& metadata_folder, Offset end,
-                                                 NodeId self, const std::set<TopicIdPartition>& candidates) {
-  std::set<TopicIdPartition> assigned, deleted;
-  std::set<TopicIdPartition> overruled;  // by an unclean election, and this replica has not been in sync since
-  const auto note_replicas = [&](const TopicIdPartition& id, const std::vector<int32_t>& replicas) {
-    if (!candidates.contains(id)) return;
-    if (std::ranges::contains(replicas, self.value)) {
-      assigned.insert(id);
-      deleted.erase(id);
-    } else if (assigned.contains(id) && !overruled.contains(id)) {
-      deleted.insert(id);
-    }
-  };
+std::set<TopicId> find_removed_topics(io::FileSystem& files, const std::string& metadata_folder, Offset end,
+                                      const std::set<TopicId>& candidates) {
+  std::set<TopicId> removed;
   const auto read = visit_metadata_log(files, metadata_folder, end, [&](const image::MetadataRecord& record) {
-    if (const auto* created = std::get_if<wire::PartitionRecord>(&record.message)) {
-      note_replicas({TopicId{created->topic_id}, created->partition_id}, created->replicas);
-    } else if (const auto* change = std::get_if<wire::PartitionChangeRecord>(&record.message)) {
-      const TopicIdPartition id{TopicId{change->topic_id}, change->partition_id};
-      if (change->removing_replicas && std::ranges::contains(*change->removing_replicas, self.value))
-        assigned.insert(id);
-      const bool is_unclean =
-          change->leader_recovery_state == static_cast<int8_t>(image::LeaderRecoveryState::RECOVERING);
-      if (is_unclean && candidates.contains(id)) overruled.insert(id);
-      if (change->isr && std::ranges::contains(*change->isr, self.value)) overruled.erase(id);
-      if (change->replicas) note_replicas(id, *change->replicas);
-    } else if (const auto* removal = std::get_if<wire::RemoveTopicRecord>(&record.message)) {
-      const TopicId topic{removal->topic_id};
-      deleted.insert(candidates.lower_bound({topic, 0}), candidates.upper_bound({topic, INT32_MAX}));
-    }
+    const auto* removal = std::get_if<wire::RemoveTopicRecord>(&record.message);
+    if (removal && candidates.contains(TopicId{removal->topic_id})) removed.emplace(removal->topic_id);
   });
-  if (read) return deleted;
+  if (read) return removed;
   logging::server.warn("stray folders are kept, because the metadata log cannot be read: {}", read.error().message);
   return {};
 }

@@ -4,11 +4,10 @@
 // The last steps of a move: the copy becomes durable, gets the partition's name, and takes over.
 
 #include "common/logging/logger.h"
-#include "log/directory/partition_folder.h"
 #include "log/directory/partition_metadata.h"
 #include "replica/manager/context.h"
-#include "replica/manager/directories/directory_moves.h"
-#include "replica/manager/recovery/loss_mark.h"
+#include "replica/manager/directories/folder_marks.h"
+#include "replica/manager/moves/directory_moves.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
@@ -16,11 +15,6 @@ namespace castellan::store {
 namespace {
 
 constexpr int max_slices_per_turn = 8;
-
-bool lacks_maybe_committed_file(const log::Log& copy, const log::Log& original) {
-  return copy.has_unwritten_maybe_committed_end() ||
-         copy.maybe_committed_end() < std::min(original.maybe_committed_end(), copy.log_end_offset());
-}
 
 }  // namespace
 
@@ -51,8 +45,8 @@ Result<bool> DirectoryMoves::catch_up(Partition& partition, Move& move) {
 Result<void> DirectoryMoves::close_copy(Partition& partition, Move& move) {
   TRY(const bool caught_up, catch_up(partition, move));
   if (!caught_up) return copy(partition, move);
-  TRY_VOID(context_.files.open(io::join(move.future_folder, log::incomplete_copy_mark), io::OpenMode::create));
-  TRY_VOID(copy_lost_history_mark(context_.files, partition, move.future_folder));
+  TRY_VOID(store_folder_state(context_.files, move.future_folder, FolderState::whole,
+                              *next(FolderState::whole, FolderEvent::copy_closed)));
   TRY(auto task, move.log->begin_close());
   move.stage = Move::Stage::closed;
   // What the checkpoints say under this name is of an earlier folder.
@@ -105,9 +99,7 @@ Result<void> DirectoryMoves::swap_when_ready(Partition& partition, Move& move) {
   // Deferred writes of the copy would not even survive the end of this process.
   const bool is_written =
       move.log->recovery_point() >= move.log->log_end_offset() || !partitions_.directories().is_behind(move.directory);
-  // The next flush syncs the copy's .maybe-committed file.
-  if (lacks_maybe_committed_file(*move.log, original)) TRY_VOID(move.log->take_commit_state(original));
-  else if (is_written && move.log->recovery_point() >= original.recovery_point()) return swap(partition, move);
+  if (is_written && move.log->recovery_point() >= original.recovery_point()) return swap(partition, move);
   // With flush.messages the original would be ahead again after each flush of the copy.
   Flusher::hold(partition);
   run_flush(move, move.log->begin_flush(),
@@ -123,7 +115,7 @@ Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
   const std::string from = partition.directory();
   const std::string folder = move.log->folder().directory();
   move.log->set_config(partition.log()->config());
-  TRY_VOID(move.log->take_commit_state(*partition.log()));
+  move.log->take_commit_state(*partition.log());
   TRY_VOID(move.log->advance_log_start(partition.log()->log_start_offset()));
   // From here on the move cannot be ended by what the partition's listeners do.
   auto finished = moves_.extract(move.id);
@@ -142,10 +134,11 @@ Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
   }
   io::Workers& workers = context_.workers_for(from, DiskWork::required_sync);
   workers.run([this, &loop = context_.loop, &files = context_.files, id = move.id, from, folder,
+               state = partition.replica().folder(), lost_end = partition.lost_end(),
                ticket = partitions_.last_checkpoint_ticket()] {
     // If that disk has failed, the next start does without it.
     if (const auto synced = files.sync_directory(from); !synced) logging::server.warn("{}", synced.error().message);
-    auto unmarked = files.remove(io::join(folder, log::incomplete_copy_mark));
+    auto unmarked = store_folder_state(files, folder, FolderState::incomplete_copy, state, lost_end);
     if (unmarked) unmarked = files.sync_directory(folder);
     if (!unmarked && files.is_directory(folder)) logging::server.warn("{}", unmarked.error().message);
     loop.post([this, id, ticket] {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "replica/manager/recovery/scrub.h"
+#include "replica/manager/maintenance/scrub.h"
 
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/resignations.h"

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "replica/manager/directories/directory_moves.h"
+#include "replica/manager/moves/directory_moves.h"
 
 #include "common/logging/logger.h"
 #include "log/directory/partition_metadata.h"
 #include "replica/manager/context.h"
-#include "replica/manager/directories/missing_files.h"
+#include "replica/manager/directories/mount_check.h"
 #include "replica/manager/partitions/cold_reads.h"
 #include "replica/manager/replica_manager.h"
 #include "system/io/change_queue.h"

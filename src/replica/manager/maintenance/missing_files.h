@@ -16,10 +16,6 @@ namespace castellan::store {
 class Partition;
 class ReplicaManager;
 
-// Fails if the online directory has lost its meta.properties. After an unmount a new folder would lie on the file
-// system of the mount point, and the next mount would hide it.
-Result<void> check_still_mounted(const io::FileSystem& files, const LogDirectories::Directory& directory);
-
 // Calls `done` later, with those of the online `replicas` of that directory that lack a segment file.
 void find_missing_segments(Context& context, ReplicaManager& partitions, const std::string& directory,
                            const std::vector<Partition*>& replicas,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "replica/manager/directories/missing_files.h"
+#include "replica/manager/maintenance/missing_files.h"
 
 #include "log/segment.h"
 #include "replica/manager/context.h"
@@ -22,15 +22,6 @@ bool all_files_exist(const io::FileSystem& files, const std::vector<std::string>
 }
 
 }  // namespace
-
-Result<void> check_still_mounted(const io::FileSystem& files, const LogDirectories::Directory& directory) {
-  if (!directory.state->meta_properties()) return {};
-  const std::string path = io::join(directory.path, log::meta_properties_name);
-  // Any other error is left to the write that follows.
-  if (const auto found = files.modified_ms(path); found || !io::is_not_found(found.error())) return {};
-  return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} is gone. Mount its disk or restore the file, and restart the broker",
-              path);
-}
 
 void find_missing_segments(Context& context, ReplicaManager& partitions, const std::string& directory,
                            const std::vector<Partition*>& replicas,

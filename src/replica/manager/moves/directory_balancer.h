@@ -12,7 +12,7 @@
 #include "metadata/balance/continuous_settings.h"
 #include "metadata/balance/schedule.h"
 #include "replica/manager/context.h"
-#include "replica/manager/directories/directory_moves.h"
+#include "replica/manager/moves/directory_moves.h"
 
 namespace castellan::store {
 

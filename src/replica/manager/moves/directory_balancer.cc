@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "replica/manager/directories/directory_balancer.h"
+#include "replica/manager/moves/directory_balancer.h"
 
 #include "common/logging/logger.h"
 #include "replica/manager/directories/disk_usage.h"

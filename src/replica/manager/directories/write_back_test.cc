@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "replica/manager/maintenance/write_back.h"
+#include "replica/manager/directories/write_back.h"
 
 #include <gtest/gtest.h>
 
