@@ -39,8 +39,10 @@ LogSummary::Verdict LogSummary::judge(LogPosition position) const {
   if (position.offset.value == 0 && latest && *latest != bootstrap_snapshot) return NeedsSnapshot{*latest};
   if (position.offset.value == 0 && start.value == 0) return Valid{};
   if (const auto oldest = earliest_snapshot()) {
+    // A log that was copied from a broker has no bootstrap snapshot. A snapshot would hide where a follower diverges.
+    const bool has_all_epochs = start.value == 0 && epochs.epoch_at(start).has_value();
     const bool below = position.offset < start || (position.offset == start && position.epoch != oldest->epoch) ||
-                       position.epoch < oldest->epoch;
+                       (position.epoch < oldest->epoch && !has_all_epochs);
     if (below && *latest != bootstrap_snapshot) return NeedsSnapshot{*latest};
   }
   const LogPosition found = end_of(position.epoch);

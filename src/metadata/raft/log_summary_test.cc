@@ -35,6 +35,13 @@ TEST(LogSummary, cut_back_to_its_snapshot_ends_in_the_epoch_of_that) {
   EXPECT_EQ(log.last(), at(47, 2));
 }
 
+TEST(LogSummary, with_all_records_and_only_a_late_snapshot_answers_from_its_records) {
+  LogSummary log = log_of({epoch_1_at_0, epoch_2_at_10}, 0, 20);
+  log.snapshots.insert({Offset{15}, Epoch{2}});
+  EXPECT_EQ(verdict(log, at(11, 1)), "diverging 10-1");
+  EXPECT_EQ(verdict(log, at(5, 1)), "valid");
+}
+
 TEST(LogSummary, tells_a_follower_where_the_logs_part) {
   const LogSummary five = log_of({epoch_1_at_0}, 0, 5);
   EXPECT_EQ(verdict(five, at(5, 2)), "diverging 5-1");
