@@ -9,19 +9,10 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from lib.node import Node, wait_until
-from lib.restore import named_options, starts
+from lib.restore import kill_all, named_options, starts
 from lib.runbook import Runbook
 
 PAGE = Runbook("lost-quorum")
-
-
-def kill_all(nodes: Sequence[Node]) -> None:
-    """No node notices the end of another one."""
-    running = [node for node in nodes if node.running()]
-    for node in running:
-        node.pause()
-    for node in running:
-        node.kill()
 
 
 def compare(controller: Node, others: Sequence[Node]) -> str:
@@ -52,9 +43,9 @@ def rebuild(controller: Node, nodes: Sequence[Node]) -> None:
 
 
 def named_offset(node: Node) -> str:
-    option, offset = named_options(node)
-    assert option == "--from-offset"
-    return offset
+    options = named_options(node)
+    assert options[:1] == ["--from-offset"], node.log_tail()
+    return options[1]
 
 
 def bring_back(other: Node, leader: Node) -> None:

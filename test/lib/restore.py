@@ -28,11 +28,18 @@ def take_snapshot(node: Node) -> None:
     copy_volume(node)
 
 
-def restore(nodes: Sequence[Node]) -> None:
-    for node in nodes:
+def kill_all(nodes: Sequence[Node]) -> None:
+    """No node notices the end of another one."""
+    running = [node for node in nodes if node.running()]
+    for node in running:
         node.pause()
-    for node in nodes:
+    for node in running:
         node.kill()
+
+
+def restore(nodes: Sequence[Node]) -> None:
+    kill_all(nodes)
+    for node in nodes:
         shutil.rmtree(node.data)
         (node.folder / "backup").rename(node.data)
 

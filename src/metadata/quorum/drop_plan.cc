@@ -3,6 +3,10 @@
 
 #include "metadata/quorum/drop_plan.h"
 
+#include <fmt/ranges.h>
+
+#include <set>
+
 #include "metadata/quorum/drop_metadata.h"
 #include "metadata/quorum/dropped_epochs.h"
 #include "metadata/quorum/recovery_epoch.h"
@@ -33,6 +37,31 @@ bool has_partition_with_history(const image::Image& image) {
     }
   }
   return false;
+}
+
+// Returns the names of the partitions that have left all replicas which the quorum may have for them. Without an offset
+// of the divergence, those are the replicas of any record.
+std::set<std::string> moved_partitions(const StoredLog& log, const image::Image& before, bool is_whole_log) {
+  std::set<std::string> names;
+  const auto check = [&](const image::PartitionKey& key, const auto& earlier) {
+    const image::Partition* now = log.image.topics.partition(key);
+    const auto stays = [now](auto id) { return image::contains(now->replicas(), NodeId{id}); };
+    if (now && std::ranges::none_of(earlier, stays))
+      names.insert(fmt::format("{}-{}", log.image.topics.topic(key.topic)->name, key.partition));
+  };
+  for (const auto& [id, topic] : before.topics.by_id) {
+    for (const auto& [index, partition] : topic.partitions) check({id, index}, partition.replicas());
+  }
+  if (!is_whole_log) return names;
+  for (const StoredBatch& batch : log.batches) {
+    for (const image::MetadataRecord& record : batch.records) {
+      if (const auto* whole = std::get_if<wire::PartitionRecord>(&record.message))
+        check({TopicId{whole->topic_id}, whole->partition_id}, whole->replicas);
+      if (const auto* change = std::get_if<wire::PartitionChangeRecord>(&record.message); change && change->replicas)
+        check({TopicId{change->topic_id}, change->partition_id}, *change->replicas);
+    }
+  }
+  return names;
 }
 
 std::unexpected<Error> refuse_drop(const DropPlan& plan, bool is_whole_log) {
@@ -76,6 +105,14 @@ Result<DropPlan> plan_drop(io::FileSystem& files, const Survey& survey, const Dr
       log->image.next_producer_id != before.next_producer_id ||
       (options.from ? has_changed_partition(before, log->image) : has_partition_with_history(log->image));
   if (needs_recovery && !is_recovered) return refuse_drop(plan, !options.from);
+  const auto moved = moved_partitions(*log, before, !options.from);
+  if (!moved.empty() && !options.accepts_empty_partitions) {
+    return fail(ErrorCode::INVALID_REQUEST,
+                "the quorum may lack a reassignment of {}. The earlier replicas have deleted their records, and would "
+                "serve an empty log. Nothing was changed.\n{}{}. To leave those records in strays instead, add "
+                "--give-up-changes",
+                fmt::join(moved, ", "), plan.text(), raft::rebuild_advice);
+  }
   const DroppedEpochs epochs =
       options.from ? epochs_begun_by(log->tail(*options.from), before) : epochs_begun_after_creation(*log);
   TRY(plan.strays, find_folders_with_epochs(files, options.log_dirs, epochs));

@@ -10,6 +10,8 @@
 // outdated ISR or assignment. No change on this node prevents that, but `castellan quorum recover` does. So a broker
 // gives up such changes only if it has seen the epoch of a later recovery.
 //
+// A lost reassignment can return a partition to brokers that have all deleted it. That needs the operator's consent.
+//
 // A node with a damaged log cannot compare it with the leader's. It is taken to have the quorum's history.
 //
 // The caller holds the locks of the node's directories. Changes nothing, and blocks.
@@ -23,6 +25,7 @@ namespace castellan::quorum {
 struct DropOptions {
   std::optional<Offset> from;         // nothing for the whole log
   std::vector<std::string> log_dirs;  // none unless the node is a broker
+  bool accepts_empty_partitions = false;
 };
 
 struct DropPlan {

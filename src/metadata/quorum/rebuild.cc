@@ -116,6 +116,7 @@ Result<void> replace_log(io::FileSystem& files, const RecoveryPlan& plan, const 
   AcknowledgedFile acknowledged(files, target.directory);
   TRY_VOID(acknowledged.write({*target.meta.cluster_id, plan.self.key.directory, {Offset{1}, plan.epoch}}));
   TRY_VOID(acknowledged.sync());
+  TRY_VOID(copy_log(files, target, copies));  // A power failure can lose a file that moves between two folders.
   TRY_VOID(move_log_files(files, target.folder, copies, true));
   return copy_log(files, rebuild.source, target.folder);
 }

@@ -61,6 +61,7 @@ CommandLine quorum_command_line() {
            {"drop-metadata", "Makes a stopped node give up its metadata log, so that it fetches the leader's. Keeps a copy.",
             {{"--config", "-c", Kind::value, true, 0, "The node's configuration file."},
              {"--from-offset", "", Kind::value, false, 0, "Gives up only the records from this offset on, which the node's message names.", Option::Type::int64},
+             {"--give-up-changes", "", Kind::flag, false, 0, "Also gives up a reassignment after which no earlier replica has the partition's records."},
              {"--dry-run", "", Kind::flag, false, 1, "Shows the planned change, and changes nothing."},
              {"--yes", "", Kind::flag, false, 1, "Moves the metadata log and its snapshots aside."}}},
            {"compare", "Shows which of several stopped nodes has the longest metadata log.", {}, "DIR", "The metadata log directory of a stopped controller or broker, or a copy."}}};
@@ -208,7 +209,7 @@ int run_quorum(std::span<const std::string> arguments, Environment& environment)
   if (parsed.command == "recover" || parsed.command == "drop-metadata") {
     const auto mode = parsed.has("--yes") ? RecoverMode::yes : parsed.has("--dry-run") ? RecoverMode::dry_run : RecoverMode::show;
     const auto from_offset = parsed.value("--from-offset").transform([](const std::string& text) { return parse_number<int64_t>(text).value_or(-1); });
-    if (parsed.command == "drop-metadata") return end_with(drop_node_metadata(*parsed.value("--config"), mode, from_offset, environment), environment);
+    if (parsed.command == "drop-metadata") return end_with(drop_node_metadata(*parsed.value("--config"), mode, from_offset, parsed.has("--give-up-changes"), environment), environment);
     const RecoverFlags flags{.from = parsed.value("--from"), .truncates_at_damage = parsed.has("--truncate-at-damage"),
                              .gives_up_changes = parsed.has("--give-up-changes"), .keeps_isr = parsed.has("--keep-isr")};
     return end_with(recover_quorum(*parsed.value("--config"), mode, flags, environment), environment);

@@ -127,14 +127,14 @@ Result<std::string> recover_quorum(const std::string& config_file, RecoverMode m
                     server.node_id, copies);
 }
 
-Result<std::string> drop_node_metadata(const std::string& config_file, RecoverMode mode, std::optional<int64_t> from_offset, Environment& environment) {
+Result<std::string> drop_node_metadata(const std::string& config_file, RecoverMode mode, std::optional<int64_t> from_offset, bool gives_up_changes, Environment& environment) {
   TRY(const auto server, read_config(config_file, environment.files));
   TRY(const auto locks, lock_node(server, environment.files));
   TRY(const auto survey, quorum::survey_directory(environment.files, server.metadata_log_dir));
   TRY_VOID(quorum::check_may_drop(survey, static_voters(server), server.bootstrap_servers.size() > 1));
   const auto log_dirs = partition_directories(server);
   const auto from = from_offset.transform([](int64_t offset) { return Offset{offset}; });
-  TRY(const auto plan, quorum::plan_drop(environment.files, survey, {.from = from, .log_dirs = log_dirs}));
+  TRY(const auto plan, quorum::plan_drop(environment.files, survey, {.from = from, .log_dirs = log_dirs, .accepts_empty_partitions = gives_up_changes}));
   const std::string dropped = from_offset ? fmt::format("its records from offset {} on", *from_offset) : "this log and its snapshots";
   const std::string text = fmt::format("If the quorum lacks changes that you need, rebuild it from this log instead: doc/operations/runbooks/lost-quorum.md\n"
                                        "The metadata log in {} ends at offset {} in epoch {}.\n"

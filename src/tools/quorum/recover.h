@@ -28,7 +28,7 @@ struct RecoverFlags {
 // What to print. `show` prints the plan, and asks for --yes by an error.
 Result<std::string> recover_quorum(const std::string& config_file, RecoverMode mode, const RecoverFlags& flags, Environment& environment);
 
-Result<std::string> drop_node_metadata(const std::string& config_file, RecoverMode mode, std::optional<int64_t> from_offset, Environment& environment);
+Result<std::string> drop_node_metadata(const std::string& config_file, RecoverMode mode, std::optional<int64_t> from_offset, bool gives_up_changes, Environment& environment);
 
 // Locks the directory of a log that is only read (quorum::survey_log). Returns null for a copy that has no lock file.
 Result<std::unique_ptr<io::FileLock>> lock_stored_log(io::FileSystem& files, std::string path);

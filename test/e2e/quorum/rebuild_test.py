@@ -3,6 +3,7 @@
 """The only controller returns to an older copy. The runbook rebuilds the quorum from a broker's log."""
 
 import shutil
+import subprocess
 import sys
 import unittest
 from pathlib import Path
@@ -10,9 +11,10 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import messages, wire
 from lib.node import wait_until
+from lib.paths import castellan_binary
 from lib.quorum import offline_command
-from lib.rebuild import PAGE, compare, join_later, kill_all, longest_log, rebuild, recover_from
-from lib.restore import copy_volume, named_options, restore, starts
+from lib.rebuild import PAGE, compare, join_later, longest_log, rebuild, recover_from
+from lib.restore import copy_volume, kill_all, named_options, restore, starts
 from lib.runbook import TOPIC, Records, SeparateRoles, node_id, start
 
 
@@ -79,6 +81,10 @@ class Rebuild(unittest.TestCase):
         self.records.write(5)
         self.restore_controller()
         self.assert_drop_is_refused(first)
+        self.controller.kill()
+        recover_from(self.controller, self.controller.data)
+        self.controller.start()
+        self.assert_drop_is_refused(first)
         rebuild(self.controller, self.cluster.nodes())
         start(*self.brokers)
         self.assertIs(self.records.leader(), second)
@@ -136,6 +142,29 @@ class Rebuild(unittest.TestCase):
         self.lose_that_a_follower_has_left_the_isr()
         recover_from(self.controller, self.controller.data)
         self.assert_follower_waits_for_the_others()
+
+    def test_a_partition_whose_replicas_all_give_up_a_leader_epoch_waits_for_an_adopted_stray(self):
+        copy_volume(self.controller)
+        self.records.leader().restart()
+        self.records.write(5)
+        self.records.assert_all_served()
+        self.restore_controller()
+        self.controller.kill()
+        recover_from(self.controller, self.controller.data)
+        self.controller.start()
+        for broker in self.brokers:
+            self.assertIn(f"{TOPIC}-0\n", join_later(broker))
+
+        def waiting():
+            return next((broker for broker in self.brokers if "storage adopt" in broker.log_text()), None)
+
+        broker = wait_until(waiting, 60, self.records.logs)
+        broker.stop()
+        (stray,) = broker.data.glob(f"{TOPIC}-0.*-stray")
+        command = [castellan_binary(), "storage", "adopt", "--config", broker.write_properties(), stray]
+        subprocess.run(command, check=True, capture_output=True, timeout=60)
+        broker.start()
+        self.records.assert_all_served()
 
     def lose_a_longer_retention(self):
         self.set_retention(1)

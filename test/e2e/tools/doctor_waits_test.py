@@ -62,8 +62,8 @@ class MetadataLog(WaitCase):
         self.assert_sound(node)
         replace_folder(node.data / LOG, old_log)
         self.assert_exits(node)
-        self.assert_finds(node, "error lost-metadata", f"remove {node.data}/castellan.acknowledged")
-        (node.data / "castellan.acknowledged").unlink()
+        self.assert_finds(node, "error lost-metadata", "recover --config FILE --from DIR", "leave out --from")
+        self.assertEqual(offline_command(node, "recover", "--yes").returncode, 0)
         self.assert_sound(node)
 
     def test_one_of_several_voters_only_gets_a_warning(self):
