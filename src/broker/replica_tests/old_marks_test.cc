@@ -66,7 +66,6 @@ TEST_F(OldMarks, a_maybe_committed_file_that_the_stored_high_watermark_has_reach
 
 TEST_F(OldMarks, a_failed_conversion_is_repeated_before_the_log_serves) {
   add_file(lost_history);
-  add_file(maybe_committed);
   fail_operation(Operation::rename, "castellan.");
   start_with_leader(no_leader, {});
   EXPECT_TRUE(replica().offline());

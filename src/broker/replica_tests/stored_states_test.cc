@@ -89,6 +89,7 @@ TEST_F(StoredStates, a_mark_that_cannot_be_removed_stays_until_the_next_start) {
   start_with_leader(2, {1, 2});
   EXPECT_EQ(state(), FolderState::whole);
   disk_->fail_when({});
+  test_->broker->partitions().close(1);
   start_with_leader(2, {1, 2});
   EXPECT_FALSE(has_file(mark));
 }

@@ -16,7 +16,7 @@ constexpr int32_t no_leader = -1;
 
 inline bool is_stray(const io::DirectoryEntry& entry) { return entry.name.ends_with("-stray"); }
 
-// Broker 1 has one record of t-0, and is down. Broker 2 has the other replica.
+// Broker 1 has one record of t-0, and has stopped cleanly. Broker 2 has the other replica.
 class StrayFixture : public testing::Test {
  protected:
   StrayFixture() {
@@ -24,6 +24,7 @@ class StrayFixture : public testing::Test {
     before.start();
     topic_ = before.create_topic("t", 1).value;
     before.produce("t", 1);
+    before.broker->partitions().close(1);
   }
 
   void start_with_leader(int32_t leader, const std::vector<int32_t>& isr) {

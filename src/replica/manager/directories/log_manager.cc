@@ -28,7 +28,7 @@ LogManager::LogManager(Context& context, OnFailed on_failed)
       checkpoints_(context, directories_),
       remover_(context),
       kept_(context.files),
-      strays_(context, directories_, remover_),
+      strays_(context, directories_, remover_, kept_),
       new_folders_(context, directories_, checkpoints_),
       write_back_(context) {
   checkpoints_.on_failed = new_folders_.on_failed = on_failed_;

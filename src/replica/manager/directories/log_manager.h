@@ -17,7 +17,6 @@
 
 #include "replica/manager/directories/checkpoints.h"
 #include "replica/manager/directories/file_remover.h"
-#include "replica/manager/directories/kept_records.h"
 #include "replica/manager/directories/log_directories.h"
 #include "replica/manager/directories/new_folders.h"
 #include "replica/manager/directories/strays.h"

@@ -36,6 +36,7 @@ void Strays::set_aside(LogDirectories::Directory& directory, const log::TopicPar
 void Strays::add(const LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& path) {
   strays_[path] = {.directory = directory.path, .name = name};
   unexamined_.push_back(path);
+  kept_.find_in(path);  // Its truncated records still count for the alert.
 }
 
 std::vector<std::string> Strays::find_with_records(const log::TopicPartition& name, TopicId topic) const {

@@ -13,14 +13,15 @@
 #include <set>
 
 #include "replica/manager/directories/file_remover.h"
+#include "replica/manager/directories/kept_records.h"
 #include "replica/manager/directories/log_directories.h"
 
 namespace castellan::store {
 
 class Strays {
  public:
-  Strays(Context& context, LogDirectories& directories, FileRemover& remover)
-      : context_(context), directories_(directories), remover_(remover) {}
+  Strays(Context& context, LogDirectories& directories, FileRemover& remover, KeptRecords& kept)
+      : context_(context), directories_(directories), remover_(remover), kept_(kept) {}
 
   // Renames a live folder. The caller syncs the directory.
   void set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& why);
@@ -49,6 +50,7 @@ class Strays {
   Context& context_;
   LogDirectories& directories_;
   FileRemover& remover_;
+  KeptRecords& kept_;
   std::map<std::string, Stray> strays_;  // by path
   std::vector<std::string> unexamined_;
   PathsByTopic of_existing_topics_;
