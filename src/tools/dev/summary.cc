@@ -16,6 +16,7 @@
 #include <system_error>
 #include <vector>
 
+#include "common/base/shell_word.h"
 #include "common/config/mask_secrets.h"
 #include "tools/dev/client_access.h"
 #include "tools/json.h"
@@ -34,16 +35,6 @@ std::string list_of(const LocalCluster& cluster, Property property, std::string_
 }
 
 Json text_or_null(const std::string& text) { return text.empty() ? Json() : Json(text); }
-
-std::string shell_word(const std::string& word) {
-  const auto is_plain = [](unsigned char letter) {
-    return std::isalnum(letter) != 0 || std::string_view("-_./:=,+@").contains(static_cast<char>(letter));
-  };
-  if (std::ranges::all_of(word, is_plain)) return word;
-  std::string quoted = "'";
-  for (const char letter : word) quoted += letter == '\'' ? std::string("'\\''") : std::string(1, letter);
-  return quoted + "'";
-}
 
 // The path that started this process, unless the tarball's loader has run it.
 std::string program_to_type() {

@@ -83,6 +83,7 @@ void report_corrupt_metadata(const Subject& subject, std::string_view problem, R
 std::string drop_metadata_command(const Subject& subject);
 // The partition folders of a broker, compared with their manifests and with the stored metadata.
 void check_partition_folders(const Subject& subject, Report& report);
+void check_strays(const Subject& subject, Report& report);
 // Replaces the file's broker listeners with those of the stored dynamic settings.
 void apply_dynamic_listeners(Subject& subject, Report& report);
 void check_listeners(Subject& subject, Report& report);

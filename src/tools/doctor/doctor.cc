@@ -67,6 +67,7 @@ void examine_node(const Parsed& parsed, const std::optional<client::ClusterOptio
   check_directories(subject, report);
   check_metadata_log(subject, report);
   check_partition_folders(subject, report);
+  check_strays(subject, report);
   check_inputs_for_owner(subject, report);
   apply_dynamic_listeners(subject, report);
   if (!subject.offline) check_listeners(subject, report);

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Partitions that wait for an operator: strays, lost folders, missing segments and known damage.
+// Partitions that wait for an operator: lost folders, missing segments and known damage.
 
 #include "client/admin/offsets.h"
 #include "log/directory/directory.h"
-#include "log/directory/partition_metadata.h"
 #include "log/integrity/lost_prefix.h"
 #include "protocol/wire/messages/fetch_request.h"
 #include "protocol/wire/messages/fetch_response.h"
@@ -18,20 +17,6 @@ namespace {
 const image::Partition* own_replica(const Subject& subject, TopicId topic, int32_t index) {
   const auto* partition = subject.stored.image.topics.partition({topic, index});
   return partition && image::contains(partition->replicas(), subject.config.node_id) ? partition : nullptr;
-}
-
-void check_stray(const Subject& subject, const std::string& path, int32_t index, Report& report) {
-  const auto topic = log::read_partition_metadata(subject.environment.files, path).value_or(std::nullopt);
-  if (topic && own_replica(subject, *topic, index)) {
-    return report.warning(
-        "stray-replica",
-        fmt::format("{} has the topic id of a replica of this broker, and may have records that the replica lacks",
-                    path),
-        "Compare the two before you remove it, as doc/operations/runbooks/stray-replicas.md describes");
-  }
-  report.warning("stray-replica", fmt::format("{} belongs to no partition of this broker", path),
-                 "The running broker removes it if the metadata log shows that its replica was deleted. If it stays, "
-                 "remove it when you are sure that its records are not needed");
 }
 
 // Returns whether DeleteRecords accepts the topic, as far as the stored metadata shows.
@@ -105,8 +90,6 @@ void check_partition_folders(const Subject& subject, Report& report) {
     if (!directory) continue;
     for (const log::PartitionFolder& folder : (*directory)->folders()) {
       if (folder.kind == log::FolderKind::live) check_segments(subject, **directory, folder.partition, report);
-      if (folder.kind == log::FolderKind::stray)
-        check_stray(subject, io::join(path, folder.name), folder.partition.partition, report);
     }
     if ((*directory)->meta_properties()) check_lost_folders(subject, **directory, report);
   }
