@@ -32,11 +32,11 @@ TOPIC = "orders"
 class Runbook:
     def __init__(self, name: str) -> None:
         text = (RUNBOOKS / f"{name}.md").read_text()
-        self.commands = re.findall(r"(?m)^ {4,}((?:castellan|find|mv|rm|kafka-\S+) .*)", text)
+        self.commands = re.findall(r"(?m)^ {4,}((?:castellan|cp|find|mv|rm|kafka-\S+) .*)", text)
 
-    def run(self, words: str, values: dict[str, object]) -> str:
-        """Returns the output. `values` replace the page's placeholders and example names."""
-        (command,) = (command for command in self.commands if words in command)
+    def run(self, words: str, values: dict[str, object], exit_code: int = 0) -> str:
+        """Returns the output. `values` replace the page's placeholders and example names. A command ends with \\n."""
+        (command,) = (command for command in self.commands if words in command + "\n")
         assert all(name in command for name in values), f"{command} lacks one of {list(values)}"
         command = re.sub("|".join(map(re.escape, values)), lambda found: str(values[found[0]]), command)
         with tempfile.TemporaryDirectory() as folder:
@@ -44,7 +44,7 @@ class Runbook:
                 (Path(folder) / command.split()[0]).symlink_to(castellan_binary())
             environment = {**os.environ, "PATH": f"{folder}:{os.environ['PATH']}"}
             done = subprocess.run(["sh", "-c", command], env=environment, capture_output=True, text=True, timeout=90)
-        assert done.returncode == 0, f"{command} -> {done.returncode}\n{done.stdout}{done.stderr}"
+        assert done.returncode == exit_code, f"{command} -> {done.returncode}\n{done.stdout}{done.stderr}"
         return done.stdout
 
 

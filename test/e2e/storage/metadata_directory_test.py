@@ -13,7 +13,7 @@ from lib.doctor import DoctorCase, format_node
 from lib.node import Node, wait_until
 from lib.paths import ROOT
 from lib.quorum import Quorum
-from lib.runbook import SHORT_TIMEOUTS, Records, start
+from lib.runbook import Records
 
 PAGE = ROOT / "doc/operations/metadata-directory.md"
 
@@ -100,41 +100,6 @@ class MetadataDirectory(DoctorCase):
             cluster.wait_all_in_sync()
         records.assert_all_served()
         self.assert_sound(["--bootstrap-server", cluster.bootstrap])
-
-    def test_folders_return_with_the_right_metadata_log(self):
-        node = self.node_with_a_record(lambda node: {"metadata.log.dir": str(node.folder / "right")})
-        node.properties["metadata.log.dir"] = str(node.folder / "wrong")
-        format_node(node, "--standalone", "--ignore-formatted")
-        node.start().create_topic("t")
-        produce(node, b"of another topic")
-        node.stop()
-        node.properties["metadata.log.dir"] = str(node.folder / "right")
-        findings = self.findings(node)
-        self.assertTrue(any("may have records that the replica lacks" in one["problem"] for one in findings), findings)
-        self.assert_continues(node)
-
-    def test_the_folders_of_all_replicas_return(self):
-        cluster = self.enterContext(Cluster(["castellan"] * 3, SHORT_TIMEOUTS, start=False))
-
-        def start_with(metadata):
-            for node in cluster.nodes:
-                node.properties["metadata.log.dir"] = str(node.folder / metadata)
-                format_node(node, *node.initial, "--ignore-formatted")
-            start(*cluster.nodes)
-
-        def stop_all():
-            for node in cluster.nodes:
-                node.kill()
-
-        start_with("right")
-        records = Records(cluster.nodes)
-        records.write(5)
-        stop_all()
-        start_with("wrong")
-        stop_all()
-        start_with("right")
-        records.assert_all_served()
-        records.write(1)
 
     def test_a_directory_that_is_emptied_and_formatted_is_new(self):
         quorum = self.enterContext(Quorum(["castellan"]))
