@@ -7,10 +7,8 @@
 
 #include "broker/testing/test_broker.h"
 #include "coordinator/service/groups.h"
-#include "protocol/wire/messages/api_versions_response.h"
 #include "protocol/wire/messages/partition_change_record.h"
 #include "protocol/wire/messages/register_broker_record.h"
-#include "protocol/wire/messages/write_txn_markers_request.h"
 
 namespace castellan::broker {
 namespace former_coordinators_test {
@@ -19,7 +17,7 @@ using enum ErrorCode;
 
 class FormerCoordinator : public testing::Test {
  protected:
-  void start(bool runs_earlier_release) {
+  void SetUp() override {
     test_.start();
     wire::RegisterBrokerRecord other{.broker_id = 2, .incarnation_id = Uuid{2, 2}, .broker_epoch = 20};
     other.end_points.push_back({.name = "PLAINTEXT", .host = "127.0.0.1", .port = 9094});
@@ -32,10 +30,6 @@ class FormerCoordinator : public testing::Test {
     moved.directories = {Uuid{3, 3}};
     test_.apply(moved, 1);
     test_.publish();
-    wire::ApiVersionsResponse versions;
-    versions.api_keys = {{versions.info().key, 0, 3}, {wire::DescribeGroupsRequest::info().key, 0, 5}};
-    if (!runs_earlier_release) versions.api_keys.push_back({wire::WriteTxnMarkersRequest::info().key, 1, 1});
-    while (!test_.brokers.sent.empty()) respond(versions);
   }
 
   template <class Response>
@@ -64,16 +58,7 @@ class FormerCoordinator : public testing::Test {
   TestBroker test_;
 };
 
-TEST_F(FormerCoordinator, of_an_earlier_release_holds_a_group_back_while_it_has_it_or_is_silent) {
-  start(true);
-  EXPECT_EQ(fetch_when_described(NONE, "Empty"), COORDINATOR_LOAD_IN_PROGRESS);
-  EXPECT_EQ(fetch_when_described(NONE, "Dead"), NONE);
-  EXPECT_EQ(fetch_when_described(NOT_COORDINATOR), COORDINATOR_LOAD_IN_PROGRESS) << "it is shutting down";
-  EXPECT_EQ(fetch_when_described(std::nullopt), COORDINATOR_LOAD_IN_PROGRESS);
-}
-
-TEST_F(FormerCoordinator, of_this_release_holds_a_group_back_only_when_it_says_so) {
-  start(false);
+TEST_F(FormerCoordinator, holds_a_group_back_only_when_it_says_so) {
   EXPECT_EQ(fetch_when_described(COORDINATOR_LOAD_IN_PROGRESS), COORDINATOR_LOAD_IN_PROGRESS);
   EXPECT_EQ(fetch_when_described(NOT_COORDINATOR), NONE);
   EXPECT_EQ(fetch_when_described(std::nullopt), NONE);

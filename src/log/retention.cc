@@ -86,8 +86,6 @@ Result<int> Log::delete_old_segments(WallTime now, bool disk_full, int64_t max_l
   const int64_t new_start = std::next(parts_.segments.begin(), count)->first;
   TRY_VOID(advance_log_start(new_start));
   TRY_VOID(remove_segments_below(parts_, new_start, now));
-  // Earlier releases take an epoch before the first segment for the trace of a lost one.
-  TRY_VOID(epoch_file().write_if_possible());
   return count;
 }
 

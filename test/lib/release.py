@@ -46,11 +46,11 @@ class Release(unittest.TestCase):
         self.addCleanup(lambda: self.assertEqual(kubelet.errors, []))
         self.addCleanup(api.helm, "uninstall", name, "-n", name, "--ignore-not-found")
 
-    def helm(self, command, *options, check=True, chart=CHART, **changes):
+    def helm(self, command, *options, check=True, **changes):
         """The values keep the changes if the command succeeds."""
         file = api.folder / "values.json"
         file.write_text(json.dumps(self.values | changes))
-        done = api.helm(command, self.name, chart, "-n", self.name, "-f", file, "--timeout=120s", *options, check=check)
+        done = api.helm(command, self.name, CHART, "-n", self.name, "-f", file, "--timeout=120s", *options, check=check)
         self.values |= changes if done.returncode == 0 else {}
         return done
 

@@ -97,9 +97,8 @@ void LoadReporter::visit(const Partition& partition, Pass& pass) const {
 
 wire::LoadReport LoadReporter::measure_disks() {
   store::LogDirectories& directories = broker_.partitions().directories();
-  const store::LogDirectories::Directory* next = directories.emptiest();
   const int limit = running_->disk_limit_percent;
-  wire::LoadReport report{.free_bytes = free_bytes_for_replicas(directories), .room_bytes = 0};
+  wire::LoadReport report{.free_bytes = free_bytes_for_replicas(directories)};
   directories_.clear();
   for (const auto& directory : directories.all()) {
     if (!directory->online()) continue;
@@ -107,9 +106,7 @@ wire::LoadReport LoadReporter::measure_disks() {
     const wire::DirectoryLoad& visited = running_->directories[directory->path];
     directories_.push_back({disk.accepts_replicas, disk.total_bytes, disk.free_bytes, disk.reserved_bytes,
                             disk.deleted_bytes, visited.replica_bytes, visited.copies});
-    // The rest is for a controller of an earlier release, which does not read the directories.
     report.used_bytes += visited.replica_bytes;
-    if (directory.get() == next) report.room_bytes = std::max<int64_t>(disk.room(limit), 0);
     if (disk.room_after_deletions((limit + 100) / 2) > 0) continue;
     for (const auto& [id, bytes] : visited.copies) running_->changed.push_back({.partition = id, .has_failed = true});
   }

@@ -90,12 +90,9 @@ TEST(LoadReporter, a_new_replica_has_no_size_and_fails_when_its_disk_is_nearly_f
   change.directories = {{test_directory, Uuid{5, 5}}};
   test.apply(change, 1);
   test.publish();
-  const wire::LoadReport roomy = test.after_interval().at(0);
-  EXPECT_TRUE(roomy.replicas.empty() && roomy.room_bytes > 0);
+  EXPECT_TRUE(test.after_interval().at(0).replicas.empty());
   test.files->set_capacity(1);
-  const wire::LoadReport full = test.after_interval().at(0);
-  EXPECT_EQ(full.room_bytes, 0);
-  EXPECT_TRUE(full.replicas.at(0).has_failed);
+  EXPECT_TRUE(test.after_interval().at(0).replicas.at(0).has_failed);
   test.apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic.value, .leader = -1}, 0);
   test.publish();
   EXPECT_TRUE(test.after_interval().at(0).replicas.empty());

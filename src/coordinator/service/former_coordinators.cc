@@ -4,11 +4,7 @@
 #include "coordinator/service/former_coordinators.h"
 
 #include "coordinator/service/peers.h"
-#include "protocol/wire/messages/api_versions_request.h"
-#include "protocol/wire/messages/api_versions_response.h"
-#include "protocol/wire/messages/write_txn_markers_request.h"
 #include "replica/manager/context.h"
-#include "replica/manager/topic_names.h"
 
 namespace castellan::coordinator {
 
@@ -21,43 +17,14 @@ bool is_handover(const group::ApiRequest& request) {
   return request.client_id.starts_with("broker-") && request.client_id.ends_with("-fetcher-0");
 }
 
-// An earlier release describes the group, unless it is starting or shutting down. This one asks for a retry until it
-// has handed the group over. Then it responds with NOT_COORDINATOR, as Apache Kafka does.
-bool still_has(const wire::DescribeGroupsResponse::DescribedGroup& group, bool is_earlier_release) {
-  switch (static_cast<ErrorCode>(group.error_code)) {
-    case ErrorCode::NONE: return group.group_state != "Dead";
-    case ErrorCode::COORDINATOR_LOAD_IN_PROGRESS: return true;
-    case ErrorCode::NOT_COORDINATOR:
-    case ErrorCode::COORDINATOR_NOT_AVAILABLE: return is_earlier_release;
-    default: return false;
-  }
+// A broker asks for a retry until it has handed the group over. Then it responds with NOT_COORDINATOR, as Apache Kafka
+// does.
+bool still_has(const wire::DescribeGroupsResponse::DescribedGroup& group) {
+  const auto error = static_cast<ErrorCode>(group.error_code);
+  return error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS || (error == ErrorCode::NONE && group.group_state != "Dead");
 }
 
 }  // namespace
-
-void FormerCoordinators::on_image() {
-  const auto* topic = context_.image().topics.by_name(store::offsets_topic);
-  if (!topic) return;
-  for (const auto& [index, partition] : topic->partitions) {
-    if (partition.replicas().size() == 1 && partition.leader() != context_.node_id) check_release(partition.leader());
-  }
-}
-
-void FormerCoordinators::check_release(NodeId broker) {
-  const auto* registered = context_.image().cluster.broker(broker);
-  if (!registered || known_[broker].checked == registered->incarnation_id) return;
-  known_[broker].checked = registered->incarnation_id;
-  const wire::ApiVersionsRequest request{.client_software_name = "castellan", .client_software_version = "broker"};
-  peers_.ask<wire::ApiVersionsResponse>(broker, request, [this, broker](const auto& response) {
-    if (!response || response->error_code != 0) {
-      known_[broker].checked = {};  // again with the next image
-      return;
-    }
-    // Releases without replication have no transactions either.
-    known_[broker].may_hold_groups = std::ranges::none_of(
-        response->api_keys, [](const auto& api) { return api.api_key == wire::WriteTxnMarkersRequest::info().key; });
-  });
-}
 
 FormerCoordinators::Questions FormerCoordinators::questions_for(const group::Coordinator& coordinator,
                                                                 const group::ApiRequest& request) {
@@ -80,7 +47,7 @@ FormerCoordinators::Questions FormerCoordinators::questions_for(const group::Coo
 void FormerCoordinators::ask(const Questions& questions, std::function<void(GroupIds held)> done) {
   struct Inquiry {
     std::function<void(GroupIds)> done;
-    GroupIds held;  // at first by what is assumed
+    GroupIds held;
     size_t missing = 0;
     Deadlines::Id timeout;
   };
@@ -91,14 +58,11 @@ void FormerCoordinators::ask(const Questions& questions, std::function<void(Grou
   };
   inquiry->timeout = context_.deadlines.add(context_.now().monotonic + former_coordinator_timeout, finish);
   for (const auto& [broker, groups] : questions) {
-    if (known_[broker].may_hold_groups) inquiry->held.insert(groups.begin(), groups.end());
-    const auto on_response = [this, inquiry, finish,
-                              asked = broker](const Result<wire::DescribeGroupsResponse>& response) {
+    const auto on_response = [inquiry, finish](const Result<wire::DescribeGroupsResponse>& response) {
       if (!inquiry->done) return;
       if (response) {
         for (const auto& described : response->groups) {
-          if (still_has(described, known_[asked].may_hold_groups)) inquiry->held.insert(described.group_id);
-          else inquiry->held.erase(described.group_id);
+          if (still_has(described)) inquiry->held.insert(described.group_id);
         }
       }
       if (--inquiry->missing == 0) finish();

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Keeps a rolling upgrade from a release without replication from hiding offsets
-// (doc/internals/formats/consumer-offsets.md). Those releases kept about half of all groups in another partition of
-// __consumer_offsets. Before this broker serves a group that it does not know, it asks the broker of that partition
-// with DescribeGroups. While that broker still has the group, clients get COORDINATOR_LOAD_IN_PROGRESS. Nothing is
-// asked when the offsets topic is replicated.
+// Keeps a group's offsets from being hidden while they move (doc/internals/formats/consumer-offsets.md). Storage
+// format 1 has about half of all groups in another partition of __consumer_offsets. Before this broker serves a group
+// that it does not know, it asks the broker of that partition with DescribeGroups. Until that broker has handed the
+// group over, clients get COORDINATOR_LOAD_IN_PROGRESS. Nothing is asked when the offsets topic is replicated.
 //
 // Owner: Groups. One loop.
 
@@ -32,24 +31,14 @@ class FormerCoordinators {
 
   FormerCoordinators(store::Context& context, Peers& peers) : context_(context), peers_(peers) {}
 
-  // Finds out which brokers run such a release, because they cannot be asked while they restart.
-  void on_image();
   // Whom to ask about which groups before the request is served; usually nobody.
   static Questions questions_for(const group::Coordinator& coordinator, const group::ApiRequest& request);
   // `done` is called once, later and within a second, with the groups that must not be served yet.
   void ask(const Questions& questions, std::function<void(GroupIds held)> done);
 
  private:
-  struct Peer {
-    IncarnationId checked;         // the process whose release is known or being asked for
-    bool may_hold_groups = false;  // assumed while it does not respond
-  };
-
-  void check_release(NodeId broker);
-
   store::Context& context_;
   Peers& peers_;
-  std::map<NodeId, Peer> known_;
 };
 
 }  // namespace castellan::coordinator

@@ -36,7 +36,6 @@ void Groups::configure() {
 }
 
 void Groups::on_image(const image::Image* before, const image::Image& after) {
-  former_coordinators_.on_image();
   if (!before) return;
   group::TopicsDeleted deleted;
   diff(before->topics.by_id, after.topics.by_id,

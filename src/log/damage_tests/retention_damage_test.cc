@@ -103,7 +103,7 @@ TEST_F(RetentionAfterFailure, an_open_that_fails_does_not_make_deleted_segments_
     bench_.files.fail_when([](auto /*operation*/, const std::string& path) {
       return path.contains("leader-epoch") ? std::optional(EIO) : std::nullopt;
     });
-    ASSERT_FALSE(log->delete_old_segments(WallTime{1000}));
+    ASSERT_GT(log->delete_old_segments(WallTime{1000}).value_or(0), 0);
   }
   ASSERT_FALSE(Log::open(bench_.files, bench_.directory, bench_.config, bench_.options));
   bench_.files.fail_when(nullptr);

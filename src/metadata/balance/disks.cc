@@ -28,7 +28,7 @@ size_t RunningBroker::disk_of(const TopicPartition& copy) const {
 
 void RunningBroker::describe(Broker& broker, int limit_percent) const {
   broker.counts_new_replicas = software != Software::current;
-  broker.largest_new_replica = reported_room;
+  broker.largest_new_replica = unlimited_room;
   if (disks.empty()) return;
   const std::vector<size_t> next = next_disks();
   int64_t room = next.empty() ? -1 : unlimited_room;

@@ -33,15 +33,13 @@ struct RunningBroker {
   enum class Software : uint8_t {
     unknown,  // It has not reported yet.
     current,
-    // Apache Kafka, or a release that does not report its directories. It may put a new replica into any directory,
-    // and counts it towards the minimum ISR at once.
+    // Apache Kafka. It may put a new replica into any directory, and counts it towards the minimum ISR at once.
     other,
   };
 
   Software software = Software::unknown;
-  std::vector<Disk> disks;                 // empty if it does not report them
-  int64_t reported_room = unlimited_room;  // for a new replica, if `disks` is empty
-  int64_t unreported_bytes = 0;            // It has copied them since it has measured the disks.
+  std::vector<Disk> disks;       // empty if it does not report them
+  int64_t unreported_bytes = 0;  // It has copied them since it has measured the disks.
   // The new replicas that wait for the remote storage, with the cause if the broker has sent it.
   std::map<TopicPartition, std::string> waiting_copies;
 

@@ -117,7 +117,7 @@ bool Executor::has_room(int32_t broker, int64_t bytes) {
   const RunningBroker& receiver = observation_.brokers.at(broker);
   const std::vector<Arrivals>& arrivals = arrivals_.at(broker);
   bytes += arrivals.back().missing_bytes;
-  if (receiver.disks.empty()) return bytes <= receiver.reported_room;
+  if (receiver.disks.empty()) return true;
   const std::vector<size_t> next = receiver.next_disks();
   for (const size_t at : next) {
     const Disk& disk = receiver.disks[at];

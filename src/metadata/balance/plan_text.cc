@@ -26,7 +26,7 @@ std::string reason_of(Problem::Kind kind, const Settings& settings) {
       return "The partition would lose a rack, because the other brokers of that rack are fenced or lack disk space. "
              "Start them, add space, or drain them too";
     case stops_writes:
-      return "A broker of Apache Kafka or of an earlier release would refuse acks=all during the copy, because the "
+      return "A broker of Apache Kafka would refuse acks=all during the copy, because the "
              "topic has fewer replicas than min.insync.replicas. Set that to the number of its replicas first";
     case rack_missing:
       return "Only the other brokers have a rack, so the cluster is not rebalanced. Set broker.rack on all brokers or "

@@ -28,7 +28,7 @@ bool marks_partition(std::string_view list, int32_t index);
 
 // Who has started a move. A command's number follows from its goal, so the same command resumes its moves.
 using Owner = int32_t;
-// A marked move without an owner's entry is the controller's. Earlier releases wrote no such entries.
+// A marked move without an owner's entry is the controller's.
 inline constexpr Owner controllers_move = 0;
 Owner owner_for_goal(std::string_view goal);
 // None unless a marked list among these settings of a topic names the partition.

@@ -46,7 +46,7 @@ RawTaggedField encode_load_report(const LoadReport& report) {
                                  (report.ends_listing ? ends_listing_flag : 0)));
   writer.put(std::min(report.used_bytes, max_reported_disk_bytes));
   writer.put(std::min(report.free_bytes, max_reported_disk_bytes));
-  writer.put(std::min(report.room_bytes, max_reported_disk_bytes));
+  writer.put(int64_t{-1});  // unused
   for (const ReplicaLoad& replica : report.replicas) {
     writer.put_uuid(replica.partition.topic.value);
     writer.put(replica.partition.index);
@@ -66,9 +66,9 @@ Result<std::optional<LoadReport>> decode_load_report(std::span<const RawTaggedFi
   };
   LoadReport report;
   int8_t flags = 0;
+  int64_t unused = 0;
   bool is_valid = reader.get(flags) && get_within(report.used_bytes, 0, max_reported_disk_bytes) &&
-                  get_within(report.free_bytes, -1, max_reported_disk_bytes) &&
-                  get_within(report.room_bytes, -1, max_reported_disk_bytes);
+                  get_within(report.free_bytes, -1, max_reported_disk_bytes) && reader.get(unused);
   report.begins_listing = (flags & begins_listing_flag) != 0;
   report.ends_listing = (flags & ends_listing_flag) != 0;
   while (is_valid && reader.remaining() > 0) {

@@ -44,7 +44,6 @@ struct LoadReport {
   bool ends_listing = false;
   int64_t used_bytes = 0;   // by all replicas
   int64_t free_bytes = -1;  // for more replicas; -1: unknown
-  int64_t room_bytes = -1;  // below the disk limit, in the directory that gets the next replica; -1: unknown
   std::vector<ReplicaLoad> replicas;
 
   friend bool operator==(const LoadReport&, const LoadReport&) = default;

@@ -9,17 +9,14 @@ namespace castellan::wire {
 namespace load_reports_test {
 
 LoadReport sample() {
-  return {.ends_listing = true,
-          .used_bytes = 7,
-          .free_bytes = -1,
-          .room_bytes = 6,
-          .replicas = {{{TopicId{Uuid{1, 2}}, 3}, 4, 5, true}}};
+  return {
+      .ends_listing = true, .used_bytes = 7, .free_bytes = -1, .replicas = {{{TopicId{Uuid{1, 2}}, 3}, 4, 5, true}}};
 }
 
 TEST(LoadReports, keep_their_bytes) {
   const std::vector report{RawTaggedField{.tag = 9, .bytes = {1}}, encode_load_report(sample())};
   EXPECT_EQ(to_hex(report[1].bytes),
-            "02 00 00 00 00 00 00 00 07 ff ff ff ff ff ff ff ff 00 00 00 00 00 00 00 06 "
+            "02 00 00 00 00 00 00 00 07 ff ff ff ff ff ff ff ff ff ff ff ff ff ff ff ff "
             "00 00 00 00 00 00 00 01 00 00 00 00 00 00 00 02 00 00 00 03 "
             "00 00 00 00 00 00 00 04 00 00 00 00 00 00 00 05 01");
   EXPECT_EQ(decode_load_report(report).value(), sample());

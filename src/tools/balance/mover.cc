@@ -27,28 +27,12 @@ std::string Estimate::text(int64_t bytes_left, std::chrono::steady_clock::time_p
   return fmt::format("{} left, about {}", size_text(bytes_left), time);
 }
 
-Result<void> Mover::adopt(const Survey& survey, const MoveFilter& serves_goal) {
+Result<void> Mover::adopt(const Survey& survey) {
   if (survey.running.empty()) return {};
   TRY(const Reassignments running, running_reassignments(session_.admin()));
   TRY(balance::Observation observation, observe_moves(session_.admin(), running));
-  const auto is_running = [&](int32_t id) { return observation.brokers.contains(id); };
-  for (auto& [key, move] : observation.reassignments) {
-    // The controller's marks name no owner either. Its repairs continue after the mode is set to off.
-    const bool may_be_controllers = session_.is_continuous_mode_on || !std::ranges::all_of(move.removing, is_running);
-    if (move.owner == balance::controllers_move && !may_be_controllers && serves_goal(key, running.at(key)))
-      move.owner = session_.owner();
-  }
   own_.adopt(observation);
   return throttles_.cover(own_.throttled(), observation, Throttles::Occasion::start);
-}
-
-void Mover::restore_owner(ObservedPartitions& reassignments) const {
-  for (auto& [key, move] : reassignments) {
-    if (move.owner != balance::controllers_move) continue;
-    balance::ObservedPartition restored = move;
-    restored.owner = session_.owner();
-    if (own_.owns(key, restored)) move = std::move(restored);
-  }
 }
 
 void Mover::avoid_failed_receivers(Survey& survey) const {
@@ -178,7 +162,6 @@ Result<void> Mover::check_progress(size_t running, MonotonicTime now) {
 
 Result<bool> Mover::step(const Reassignments& running, const Partitions& awaited) {
   TRY(balance::Observation observation, observe_moves(session_.admin(), running));
-  restore_owner(observation.reassignments);
   const MonotonicTime now{Duration(std::chrono::steady_clock::now().time_since_epoch()).count()};
   TRY_VOID(follow(observation, now));
   next_step_ = client::Deadline::in(own_.is_in_doubt() ? std::chrono::seconds(0) : step_interval);
@@ -222,7 +205,6 @@ Result<void> Mover::end() {
     if (own_.empty() || session_.is_for_chart) return {};
     TRY(const Reassignments running, running_reassignments(session_.admin()));
     TRY(ObservedPartitions moves, observe_reassignments(session_.admin(), running));
-    restore_owner(moves);
     std::erase_if(moves, [this](const auto& move) { return !own_.owns(move.first, move.second); });
     return cancel_reassignments(session_, moves);
   }();

@@ -24,15 +24,12 @@ class Estimate {
   std::optional<int64_t> bytes_at_first_;
 };
 
-using MoveFilter = std::function<bool(const Partition&, const Reassignment&)>;
-
 class Mover {
  public:
   explicit Mover(Session& session) : session_(session), throttles_(session), own_(session.owner()) {}
 
   // Takes over the reassignments that an earlier run of this command has left, so that they get this run's throttle.
-  // Earlier releases record no owner. `serves_goal` says which of their moves this command may have started.
-  Result<void> adopt(const Survey& survey, const MoveFilter& serves_goal);
+  Result<void> adopt(const Survey& survey);
   bool has_moves() const { return !own_.empty(); }
   // Returns when these moves, the adopted ones and those of the sorted `awaited` have ended. It skips a move whose
   // partition has changed since the survey, so the caller plans again.
@@ -50,8 +47,6 @@ class Mover {
   int64_t copied_bytes() const { return copied_bytes_; }
 
  private:
-  // A controller of an earlier release rewrites the throttle lists without their owners.
-  void restore_owner(ObservedPartitions& reassignments) const;
   // Returns whether there is still something to wait for.
   Result<bool> step(const Reassignments& running, const Partitions& awaited);
   Result<void> follow(const balance::Observation& observation, MonotonicTime now);

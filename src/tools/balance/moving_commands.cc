@@ -21,9 +21,7 @@ constexpr int max_rounds = 10;
 struct Goal {
   std::function<Result<balance::Plan>(Survey&)> plan;
   // The command waits for the reassignments of these partitions, also those that it has not started.
-  MoveFilter concerns = [](auto&, auto&) { return true; };
-  // The command could have started these reassignments.
-  MoveFilter is_served_by = [](auto&, auto& move) { return move.adding.size() == move.removing.size(); };
+  std::function<bool(const Partition&, const Reassignment&)> concerns = [](auto&, auto&) { return true; };
   // It runs once, when the first plan has shown that the goal is possible.
   std::function<Result<void>()> prepare = [] { return Result<void>{}; };
   // A rebalance does what it can. The other commands do all of their work or none.
@@ -86,7 +84,7 @@ Result<Survey> survey_again(Session& session, const Survey& before) {
 
 Result<void> move_in_rounds(Session& session, const Goal& goal, Survey& survey, balance::Plan& plan, Mover& mover) {
   TRY_VOID(goal.prepare());
-  TRY_VOID(mover.adopt(survey, goal.is_served_by));
+  TRY_VOID(mover.adopt(survey));
   for (int round = 0;; ++round) {
     Partitions awaited;
     for (const auto& [key, reassignment] : survey.running) {
@@ -170,10 +168,7 @@ Result<void> empty_brokers(Session& session) {
   const auto concerns = [&](const Partition& /*key*/, const Reassignment& move) {
     return has_any(move.replicas, brokers) && !is_endless(move);
   };
-  const auto is_served_by = [&](const Partition& /*key*/, const Reassignment& move) {
-    return has_any(move.removing, brokers) && !has_any(move.adding, brokers);
-  };
-  TRY_VOID(reach(session, {plan, concerns, is_served_by, prepare}, survey));
+  TRY_VOID(reach(session, {plan, concerns, prepare}, survey));
   warn_of_stray_folders(session, survey);
   return refuse_for(session.is_dry_run() ? Names() : objections_to_empty_brokers(session, survey));
 }
@@ -272,12 +267,8 @@ Result<void> set_replication_factor(Session& session) {
     return made;
   };
   const auto concerns = [&](const Partition& key, const Reassignment& /*move*/) { return names.contains(key.topic); };
-  const auto is_served_by = [&](const Partition& key, const Reassignment& move) {
-    return concerns(key, move) && move.adding.size() != move.removing.size() &&
-           move.replicas.size() - move.removing.size() == factor;
-  };
   Survey survey;
-  return reach(session, {plan, concerns, is_served_by}, survey);
+  return reach(session, {plan, concerns}, survey);
 }
 
 Result<void> undrain(Session& session) {

@@ -97,7 +97,7 @@ Result<void> Session::open(std::optional<client::ClusterOptions> connection) {
   for (const Node& node : nodes) connection->bootstrap.push_back(node.address);
   admin_ = std::make_unique<Admin>(std::move(*connection));
   settings = {};
-  is_continuous_mode_on = read_cluster_settings(nodes);
+  const bool is_continuous_mode_on = read_cluster_settings(nodes);
   const int clusters_limit = settings.disk_limit_percent;
   TRY_VOID(read_options());
   if (!is_continuous_mode_on || is_dry_run() || parsed.command == "status" ||

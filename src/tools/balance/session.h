@@ -35,7 +35,6 @@ class Session {
   int64_t throttle = 50 << 20;  // bytes per second, for each broker and direction
   std::optional<std::string> excluded_topics;
   Ids brokers;  // --brokers
-  bool is_continuous_mode_on = false;
   bool has_printed_json = false;
   // A hook of the Helm chart runs the command. Its timeout is short, so its moves go on when it ends. Its cordons are
   // marked, so that the chart removes them when the broker is wanted again.

@@ -79,8 +79,8 @@ void print_owners(const Comparison& seen, const std::string& prefix, std::ostrea
     out << fmt::format("No owner is recorded under rsm.config.key.prefix={}. Check the bucket and the prefix.\n",
                        prefix);
   out << "After the take-over, this cluster's retention and topic deletions remove objects, also those that another "
-         "cluster needs.\nBrokers of Apache Kafka and of Castellan 1.0.0 do not notice a take-over, and must be "
-         "stopped.\n";
+         "cluster needs.\nBrokers of Apache Kafka and of Castellan before 1.2.0 may not notice a take-over, and must "
+         "be stopped.\n";
 }
 
 Result<void> check_nothing_is_missed(const Comparison& seen, std::ostream& out) {

@@ -10,7 +10,7 @@ from lib import wire
 from lib.cluster import Cluster
 from lib.messages import ask
 from lib.node import wait_until
-from lib.previous_release import RELEASE_1_0_0, previous_binary
+from lib.previous_release import previous_binary
 
 PROPERTIES = {"broker.session.timeout.ms": "4000", "broker.heartbeat.interval.ms": "500"}
 UNCLEAN = 1
@@ -277,14 +277,6 @@ class LogComparison(unittest.TestCase):
 
     def test_the_previous_controller_compares_the_reports_of_both_releases(self):
         self.lose_the_last_leaders_tail([previous_binary(), None, None, previous_binary()])
-
-    def test_this_controller_compares_the_reports_of_1_0_0(self):
-        earlier = previous_binary(RELEASE_1_0_0)
-        self.lose_the_last_leaders_tail([None, earlier, earlier, None])
-
-    def test_a_controller_of_1_0_0_compares_the_reports_of_both_releases(self):
-        earlier = previous_binary(RELEASE_1_0_0)
-        self.lose_the_last_leaders_tail([earlier, None, None, earlier])
 
 
 if __name__ == "__main__":

@@ -8,12 +8,13 @@ import subprocess
 import threading
 import unittest
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
 from lib import tiered, wire
 from lib.doctor import doctor
+from lib.earlier import expected, unpack
 from lib.node import Node, wait_until
 from lib.paths import castellan_binary
-from lib.previous_release import RELEASE_1_0_0, previous_binary
 from lib.tiered import TieredCase, folder_settings, local_segments, s3_settings
 from lib.watching import metrics, watched
 
@@ -313,33 +314,23 @@ class BucketOwner(TieredCase):
         self.assertEqual(server.objects, {})
 
     def test_a_bucket_that_was_claimed_without_listings_keeps_working(self):
-        node, _ = self.node_without_listings()
-        current = node.server_command()
-        node.server_command = lambda: [previous_binary(), *current[1:]]
-        self.production(node)
+        node, server = self.node_without_listings()
+        shutil.rmtree(node.data)
+        unpack("1.1.0/tiered", node)
+        bucket = node.folder / "bucket"
+        for path in filter(Path.is_file, bucket.rglob("*")):
+            server.objects[f"/{tiered.BUCKET}/{path.relative_to(bucket)}"] = path.read_bytes()
+        before = expected("1.1.0/tiered")
+        self.written = [(offset, None, bytes.fromhex(value)) for offset, value in enumerate(before["values"])]
+        self.timestamp = before["last_timestamp"]
+        self.assert_serves(node.start(), "tiered")
+        self.write_segments(node, "tiered", 2)
+        self.wait_offloaded(node, "tiered")
+        node.create_topic("t", **tiered.TOPIC)
         self.lose_folders(node, "t-*")
-        node.server_command = lambda: current
-        self.assert_serves(node.start(), "t")
-        self.offload(node)
-        wait_until(lambda: "t-1 continues without a search" in node.log_text(), 30, node.log_tail)
+        node.start()
+        wait_until(lambda: "t-0 continues without a search" in node.log_text(), 30, node.log_tail)
         self.assertRegex(doctor(node.write_properties()).stdout, "cannot list .*AccessDenied")
-
-    def test_a_way_back_and_forth_between_releases_stops_nothing(self):
-        self.go_back_and_forth(previous_binary())
-
-    def test_a_way_back_and_forth_to_a_release_without_owner_objects_stops_nothing(self):
-        self.go_back_and_forth(previous_binary(RELEASE_1_0_0))
-
-    def go_back_and_forth(self, previous):
-        node = self.new_node()
-        current = node.server_command()
-        node.server_command = lambda: [previous, *current[1:]]
-        self.production(node)
-        for program in (current[0], previous, current[0]):
-            node.server_command = lambda program=program: [program, *current[1:]]
-            node.restart()
-            self.offload(node)
-            self.assert_serves(node, "t")
 
 
 if __name__ == "__main__":

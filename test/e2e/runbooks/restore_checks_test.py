@@ -10,15 +10,14 @@ from lib import tiered
 from lib.doctor import OTHER_CLUSTER_ID, DoctorCase, format_node
 from lib.node import CLUSTER_ID, wait_until
 from lib.paths import castellan_binary
-from lib.previous_release import previous_binary
 from lib.tiered import TieredCase, folder_settings
 
 TOPIC_RESOURCE = 2
 OFFSET_OUT_OF_RANGE = 1
 
 
-def restore(node, *arguments, program=None):
-    command = [program or castellan_binary(), "restore", *map(str, arguments), "--config", node.write_properties()]
+def restore(node, *arguments):
+    command = [castellan_binary(), "restore", *map(str, arguments), "--config", node.write_properties()]
     return subprocess.run(command, capture_output=True, text=True, timeout=90)
 
 
@@ -33,8 +32,8 @@ class RestoreChecks(TieredCase, DoctorCase):
         self.write_segments(node, topic, 3)
         self.wait_offloaded(node, topic)
 
-    def succeeds(self, node, *arguments, program=None):
-        done = restore(node, *arguments, program=program)
+    def succeeds(self, node, *arguments):
+        done = restore(node, *arguments)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def restored(self, *choices, settings=None, cluster_id=CLUSTER_ID):
@@ -146,26 +145,6 @@ class RestoreChecks(TieredCase, DoctorCase):
         with self.restored().connect() as connection:
             throttle = {"leader.replication.throttled.replicas": "0:1"}
             self.assertEqual(connection.set_configs(TOPIC_RESOURCE, "t", throttle), 0)
-
-    def test_take_overs_and_a_rollback_work_in_both_directions(self):
-        previous = previous_binary()
-        old = self.production()
-        current = old.server_command()
-        new = self.restored()
-        self.succeeds(new, "take-over", "--yes")
-        old.server_command = lambda: [previous, *current[1:]]
-        old.stop()
-        old.log_path.unlink()
-        old.start()
-        wait_until(lambda: "has taken it over" in old.log_text(), 30, old.log_tail)
-        self.succeeds(old, "take-over", "--yes", program=previous)
-        self.offload(old)
-        new.restart()
-        wait_until(lambda: "has taken it over" in new.log_text(), 30, new.log_tail)
-        old.server_command = lambda: current
-        old.restart()
-        self.offload(old)
-        self.assert_serves(old, "t")
 
 
 if __name__ == "__main__":

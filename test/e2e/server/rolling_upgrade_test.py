@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""Three nodes are upgraded from an earlier release one at a time, and rolled back, under load.
+"""Three nodes are upgraded from the previous release one at a time, under load.
 
 Transactions, an idempotent producer and consumer, share and streams groups lose nothing. `scripts/proof upgrade` runs
 it; lib/previous_release.py says where the earlier program comes from.
@@ -15,11 +15,11 @@ from lib.cluster import Cluster, Writer  # noqa: E402
 from lib.live_groups import LONG_SESSIONS, LiveGroups  # noqa: E402
 from lib.messages import ask  # noqa: E402
 from lib.paths import castellan_binary  # noqa: E402
-from lib.previous_release import RELEASE_1_0_0, previous_binary  # noqa: E402
+from lib.previous_release import previous_binary  # noqa: E402
 from lib.transaction_checks import Traffic, open_transactions  # noqa: E402
 
 PARTITIONS = 6
-# Snapshots, rolled segments and compaction: each release must read what the other has written.
+# Snapshots, rolled segments and compaction: this release must read what the previous one has written.
 BUSY_FILES = {"metadata.log.max.snapshot.interval.ms": "2000", "log.roll.ms": "2000", "log.cleaner.backoff.ms": "500"}
 
 
@@ -31,13 +31,8 @@ def preferred_replicas_lead(connection):
 
 
 class RollingUpgrade(unittest.TestCase):
-    def test_an_upgrade_from_the_previous_release_and_its_rollback_lose_nothing(self):
-        self.upgrade_and_roll_back(previous_binary())
-
-    def test_an_upgrade_from_1_0_0_and_its_rollback_lose_nothing(self):
-        self.upgrade_and_roll_back(previous_binary(RELEASE_1_0_0))
-
-    def upgrade_and_roll_back(self, previous):
+    def test_an_upgrade_from_the_previous_release_loses_nothing(self):
+        previous = previous_binary()
         cluster = self.enterContext(Cluster(["castellan"] * 3, {**LONG_SESSIONS, **BUSY_FILES}, start=False))
         for node in cluster.nodes:
             node.program = previous
@@ -52,19 +47,18 @@ class RollingUpgrade(unittest.TestCase):
         self.addCleanup(writer.stop)
         traffic = self.enterContext(Traffic(cluster.nodes, "ledger", PARTITIONS, producers=8, pause=0.02))
         traffic.wait_for_next()
-        for stage, program in (("upgrade", castellan_binary()), ("rollback", previous)):
-            for node in cluster.nodes:
-                with open_transactions(cluster.nodes, "open", f"{stage}-{node.node_id}"):
-                    self.assertEqual(node.stop(), 0)
-                    node.program = program
-                    node.start()
-                    self.assertTrue(Path(f"/proc/{node.process.pid}/exe").samefile(program))
-                    cluster.wait_all_in_sync()
-                    cluster.ask(preferred_replicas_lead, 60, "the preferred replicas lead")
-                traffic.wait_for_next()
-                writer.wait_for_next()
-                groups.go_on()
-            groups.replace_members(stage)
+        for node in cluster.nodes:
+            with open_transactions(cluster.nodes, "open", f"upgrade-{node.node_id}"):
+                self.assertEqual(node.stop(), 0)
+                node.program = None
+                node.start()
+                self.assertTrue(Path(f"/proc/{node.process.pid}/exe").samefile(castellan_binary()))
+                cluster.wait_all_in_sync()
+                cluster.ask(preferred_replicas_lead, 60, "the preferred replicas lead")
+            traffic.wait_for_next()
+            writer.wait_for_next()
+            groups.go_on()
+        groups.replace_members("upgrade")
         writer.stop()
         print(f"{writer.check()} records, transactions: {traffic.check()}", file=sys.stderr)
 

@@ -2,10 +2,8 @@
 # Castellan authors
 """What an earlier program wrote and offered is there in this one (test/golden/earlier/README.md)."""
 
-import json
 import struct
 import sys
-import tarfile
 import time
 import unittest
 from pathlib import Path
@@ -14,35 +12,20 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import tiered, wire  # noqa: E402
 from lib.cluster import Cluster  # noqa: E402
 from lib.contents import contents  # noqa: E402
+from lib.earlier import EARLIER, expected, unpack  # noqa: E402
 from lib.group_members import COORDINATOR_ERRORS, call  # noqa: E402
 from lib.node import Node, produce_by, wait_until  # noqa: E402
-from lib.offers import apis_and_metrics, flags, keys  # noqa: E402
+from lib.offers import offered  # noqa: E402
 from lib.paths import ROOT, skip, system_under_test  # noqa: E402
 from lib.sealed_segments import alarms, append, stored_keys  # noqa: E402
 from lib.static_quorum import static_quorum  # noqa: E402
 
-EARLIER = ROOT / "test" / "golden" / "earlier"
-RELEASES = (".", "1.0.0", "1.1.0")  # their folders
+RELEASES = (".", "1.0.0", "1.1.0", "1.2.0")  # their folders
 
 
 def setUpModule():
     if system_under_test() != "castellan":
         skip("it is our own past")
-
-
-def unpack(name, node):
-    """That node's directory of an archive, as the node's own."""
-    with tarfile.open(EARLIER / f"{name}.tar.xz") as archive:
-        archive.extractall(node.folder)
-    (node.folder / f"node-{node.properties['node.id']}").rename(node.data)
-
-
-def expected(name):
-    return json.loads((EARLIER / f"{name}.json").read_text())
-
-
-def offered(name):
-    return [line for release in RELEASES for line in (EARLIER / release / f"{name}.txt").read_text().splitlines()]
 
 
 class Directories(unittest.TestCase):
@@ -90,13 +73,19 @@ class Directories(unittest.TestCase):
 
 
 class Bucket(tiered.TieredCase):
-    def test_its_records_are_served_and_its_cluster_stays_the_owner(self):
+    def test_that_of_1_1_0_is_served_and_its_cluster_stays_the_owner(self):
+        self.continue_with("1.1.0/tiered")
+
+    def test_that_of_1_2_0_is_served_and_its_cluster_stays_the_owner(self):
+        self.continue_with("1.2.0/tiered")
+
+    def continue_with(self, name):
         node = self.enterContext(Node(start=False))
-        unpack("1.1.0/tiered", node)
+        unpack(name, node)
         self.root = node.folder / "bucket"
         node.properties |= tiered.folder_settings(self.root)
         (owner,) = self.root.glob("**/owners/*")
-        before = expected("1.1.0/tiered")
+        before = expected(name)
         self.written = [(offset, None, bytes.fromhex(value)) for offset, value in enumerate(before["values"])]
         self.timestamp = before["last_timestamp"]
         self.assertEqual(len(tiered.local_segments(node, "tiered")), 1)
@@ -171,29 +160,11 @@ class GroupsInTheirFormerPartition(unittest.TestCase):
         self.assertEqual(self.first_offsets_told(proper), [10, 5])
 
 
-class Offers(unittest.TestCase):
-    """The lists have a line for each thing offered; nothing may be missing today."""
-
-    def assert_offered(self, name, now):
-        # `castellan help` has no flags. Those in the lists come from the examples that it printed.
-        before = [line for line in offered(name) if not line.startswith("help --")]
-        self.assertEqual([line for line in before if line not in set(now)], [], f"{name} that are gone")
-
-    def test_tools_and_their_flags(self):
-        self.assert_offered("flags", flags())
-
-    def test_configuration_keys(self):
-        self.assert_offered("keys", keys())
-
-    def test_apis_and_metrics(self):
-        apis, metrics = apis_and_metrics()
-        self.assert_offered("metrics", metrics)
-        now = {int(key): (int(low), int(high)) for key, low, high in map(str.split, apis)}
-        for line in offered("apis"):
-            key, low, high = map(int, line.split())
-            with self.subTest(api=key):
-                self.assertIn(key, now)
-                self.assertTrue(now[key][0] <= low and high <= now[key][1], now[key])
+class PreviousRelease(unittest.TestCase):
+    def test_the_release_notes_name_all_that_it_offered_and_is_gone(self):
+        notes = (ROOT / "doc/reference/releases.md").read_text().split("\n## ")[1]
+        gone = set((EARLIER / "offered.txt").read_text().splitlines()) - offered()
+        self.assertEqual(sorted(line for line in gone if line.split()[-1] not in notes), [])
 
 
 if __name__ == "__main__":

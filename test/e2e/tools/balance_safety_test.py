@@ -114,44 +114,6 @@ class OtherActors(BalanceCase):
         self.balance("drain --brokers 14")
         self.assertEqual(self.brokers[13].produce("one", 0, wire.record_batch([(None, b"y")])), 101)
 
-    def remove_owners(self, topic):
-        """Leaves the throttle lists as earlier releases write them."""
-        lists = wait_until(lambda: self.settings(self.first, TOPIC, topic), 30, "the broker has the lists")
-        earlier = {key: re.sub(r",2147483646:\d+", "", value) for key, value in lists.items()}
-        self.assertNotEqual(earlier, lists)
-        self.assertEqual(self.admin.set_configs(TOPIC, topic, earlier), 0)
-
-    def test_a_command_keeps_its_move_when_an_earlier_controller_removes_the_owner(self):
-        self.create_large("one", [14])
-        tool = self.begin_slowly("drain --brokers 14")
-        self.remove_owners("one")
-        wait_until(lambda: re.search(r"\none-0 .* command", self.balance("status", 2)), 20, "the owner is restored")
-        self.remove_owners("one")
-        tool.send_signal(signal.SIGINT)
-        self.assertEqual((tool.wait(60), self.moving()), (2, []))
-
-    def test_a_move_of_an_earlier_release_is_taken_over_unless_it_may_be_the_controllers(self):
-        self.create_large("one", [14, 11])
-        tool = self.begin_slowly("drain --brokers 14")
-        tool.kill()
-        tool.wait()
-        self.remove_owners("one")
-        move = self.moving()
-
-        def assert_not_taken_over(words):
-            self.balance(f"{words} --timeout 2", 2, "The timeout has passed")
-            self.assertEqual(self.moving(), move)
-
-        assert_not_taken_over("replication-factor --topics one --to 2")
-        self.set_balancer("mode=repair throttle.bytes.per.second=1000")
-        assert_not_taken_over("drain --brokers 14")
-        self.set_balancer("mode=off")
-        self.brokers[14].stop()
-        assert_not_taken_over("drain --brokers 14")
-        self.brokers[14].start()
-        self.wait_for_brokers(4)
-        self.assertNotIn("has not started", self.balance("drain --brokers 14 --throttle 50MB --timeout 30"))
-
     def test_cancel_ends_a_running_command(self):
         tool = self.begin_slowly("drain --brokers 12 --max-moves 2")
         self.balance("cancel")

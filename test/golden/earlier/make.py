@@ -14,7 +14,7 @@ sys.path.insert(0, str(HERE.parents[1]))
 from lib import tiered, wire  # noqa: E402
 from lib.contents import contents  # noqa: E402
 from lib.node import Node, wait_until  # noqa: E402
-from lib.offers import apis_and_metrics, flags, keys  # noqa: E402
+from lib.offers import offered  # noqa: E402
 from lib.static_quorum import static_quorum  # noqa: E402
 
 OUTPUT = HERE.joinpath(*sys.argv[1:])
@@ -92,9 +92,7 @@ def pack_tiered_node():
 
 def main():
     OUTPUT.mkdir(exist_ok=True)
-    apis, metrics = apis_and_metrics()
-    for name, lines in (("flags", flags()), ("keys", keys()), ("apis", apis), ("metrics", metrics)):
-        (OUTPUT / f"{name}.txt").write_text("\n".join(lines) + "\n")
+    (HERE / "offered.txt").write_text("\n".join(sorted(offered())) + "\n")
     for name in ("stopped", "killed"):
         with Node(properties=PROPERTIES) as node:
             producer = fill(node)

@@ -6,7 +6,6 @@ import unittest
 
 from lib import maven
 from lib.node import Node, wait_until
-from lib.previous_release import previous_binary
 from lib.sealed_segments import alarms, append, segment, stored_keys
 
 QUICK_CLEANUP = {
@@ -19,7 +18,8 @@ QUICK_CLEANUP = {
 
 
 class Handover(unittest.TestCase):
-    def hand_over(self, kind, program=None):
+    def test_apache_kafka(self):
+        maven.libraries()
         node = self.enterContext(Node("castellan", QUICK_CLEANUP))
         node.create_topic("events", segment_bytes=1 << 20)
         node.create_topic("table", segment_bytes=1 << 20, cleanup_policy="compact", min_cleanable_dirty_ratio=0)
@@ -28,8 +28,7 @@ class Handover(unittest.TestCase):
         wait_until(lambda: stored_keys(node, "table") == "abcdefxg", 60, "compaction")
         self.assertEqual(len(list(node.data.glob("*/*.manifest.deleted"))), 2)
 
-        node.program = program
-        node.restart(kind)
+        node.restart("kafka")
         append(node, "events", "klm")
         append(node, "table", "cxdh")
         self.assertEqual(list(node.data.glob("*/*.manifest*")), [])
@@ -40,20 +39,12 @@ class Handover(unittest.TestCase):
         node.kill()
 
         before = len(node.log_text())
-        node.program = None
         node.restart("castellan")
         append(node, "events", "n")
         self.assertEqual((stored_keys(node, "events", 4), stored_keys(node, "table")), ("efghijklmn", "abefgcxdh"))
         wait_until(lambda: len(list(node.data.glob("*/*.manifest.deleted"))) == 2, 30, "new manifests")
         node.restart()
         self.assertEqual(alarms(node.log_text()[before:]), [])
-
-    def test_apache_kafka(self):
-        maven.libraries()
-        self.hand_over("kafka")
-
-    def test_an_earlier_release(self):
-        self.hand_over("castellan", previous_binary("524db51"))  # It knows no manifests.
 
 
 if __name__ == "__main__":

@@ -6,17 +6,14 @@ doc/internals/packaging.md says which parts of Kubernetes are real in these test
 """
 
 import re
-import subprocess
 import sys
 import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import secure
-from lib.paths import ROOT, skip
 from lib.release import Release, start_kubernetes
 
-EARLIER_CHART = "9f03f918"  # the last release whose pods share their settings
 api = kubelet = None
 
 
@@ -26,39 +23,25 @@ def setUpModule():
 
 
 class Upgrades(Release):
-    def earlier_chart(self):
-        archive = subprocess.run(["git", "archive", EARLIER_CHART, "packaging"], cwd=ROOT, capture_output=True)
-        if archive.returncode:
-            skip(f"needs the commit {EARLIER_CHART} in the repository")
-        secure.run("tar", "-xC", api.folder, given=archive.stdout)
-        return api.folder / "packaging/helm/castellan"
-
-    def config_maps(self):
-        return {one["metadata"]["name"] for one in api.get(f"{self.core}/configmaps")["items"]}
-
     def retention_after_restart(self, pod):
         self.delete_pods(pod)
         self.wait(lambda: kubelet.pods[pod].ready, f"{pod} is ready again")
         return kubelet.pods[pod].shell("sed -n s/^log.retention.hours=//p /run/castellan/server.properties").strip()
 
     def test_a_pod_keeps_the_settings_of_its_revision(self):
-        """The release begins with an earlier chart, and --reuse-values gives it none of the newer defaults."""
         self.begin("typo", config={"log.retention.hours": 100})
-        self.helm("install", chart=self.earlier_chart())
+        self.helm("install")
         self.wait_for_rollout()
         typo = {"log.retention.hours": "7d"}
 
         refusal = self.helm("upgrade", "--reuse-values", check=False, config=typo)
         self.assertRegex(refusal.stdout + refusal.stderr, r"invalid-setting.*7d.*log\.retention\.hours")
-        self.assertNotIn("typo-members", self.config_maps())
 
-        for before, after in (100, 101), (101, 102):  # from the earlier chart, and then from this one
-            self.helm("upgrade", "--reuse-values", "--no-hooks", config=typo)
-            self.wait_for_log("typo-2", "prepare", "Invalid value 7d")
-            self.assertEqual(self.retention_after_restart("typo-0"), str(before))
-            self.helm("upgrade", "--reuse-values", config={"log.retention.hours": after})
-            self.wait_for_rollout()
-        self.assertNotIn("typo-config", self.config_maps())
+        self.helm("upgrade", "--reuse-values", "--no-hooks", config=typo)
+        self.wait_for_log("typo-2", "prepare", "Invalid value 7d")
+        self.assertEqual(self.retention_after_restart("typo-0"), "100")
+        self.helm("upgrade", "--reuse-values", config={"log.retention.hours": 102})
+        self.wait_for_rollout()
         where = f"--bootstrap-server typo-0.{self.domain}:9091 --command-config /etc/castellan/config/client.properties"
         settings = kubelet.pods["typo-0"].shell(f"castellan configs {where} --describe --all --broker 1")
         self.assertIn("log.retention.hours=102", settings)

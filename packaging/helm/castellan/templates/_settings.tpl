@@ -112,14 +112,6 @@ super.users: {{ prepend (default (list) $values.authorization.superUsers) "User:
 {{- end }}
 {{- end -}}
 
-{{/* The values of `balance`, as YAML. `--reuse-values` of an earlier chart has none, and YAML reads `off` as false. */}}
-{{- define "castellan.balance" -}}
-{{- $given := default (dict) .Values.balance -}}
-onScale: {{ dig "onScale" true $given }}
-mode: {{ dig "mode" "repair" $given | default "off" | quote }}
-timeoutSeconds: {{ dig "timeoutSeconds" 240 $given | int }}
-{{- end -}}
-
 {{/* The settings that `config` overrides, as YAML. */}}
 {{- define "castellan.defaultSettings" -}}
 {{- $replicas := min 3 (int .Values.replicaCount) }}{{ $inSync := max 1 (sub $replicas 1) -}}
@@ -131,7 +123,8 @@ transaction.state.log.replication.factor: {{ $replicas }}
 transaction.state.log.min.isr: {{ $inSync }}
 share.coordinator.state.topic.replication.factor: {{ $replicas }}
 share.coordinator.state.topic.min.isr: {{ $inSync }}
-castellan.balance.mode: {{ (include "castellan.balance" . | fromYaml).mode | quote }}
+{{- /* YAML reads `off` as false. */}}
+castellan.balance.mode: {{ .Values.balance.mode | default "off" | quote }}
 {{- $tiered := default (dict) .Values.tieredStorage }}
 {{- if $tiered.bucket }}
 remote.log.storage.system.enable: true

@@ -19,25 +19,3 @@ data:
     {{- range $pools.all }}
     {{- include "castellan.addresses" (list $ . 9990) | replace "," "\n" | nindent 4 }}
     {{- end }}
-
-{{- /* Pods of an earlier chart read their settings from NAME-config. It stays unchanged while such a pod can exist. */}}
-{{- $old := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-config" $name) }}
-{{- $isNeeded := false }}
-{{- if eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" $old) .Release.Name }}
-  {{- range $pools.all }}
-    {{- $set := lookup "apps/v1" "StatefulSet" $.Release.Namespace .name }}
-    {{- $settings := dig "spec" "template" "metadata" "annotations" "castellan/server.properties" "" $set }}
-    {{- $isRolledOut := eq (dig "status" "currentRevision" "" $set) (dig "status" "updateRevision" "" $set) }}
-    {{- if not (and $settings $isRolledOut) }}{{ $isNeeded = true }}{{ end }}
-  {{- end }}
-{{- end }}
-{{- if and $isNeeded (hasKey (default (dict) $old.data) "members") }}
----
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ $name }}-config
-  namespace: {{ quote .Release.Namespace }}
-  labels: {{- include "castellan.labels" . | nindent 4 }}
-data: {{ toJson $old.data }}
-{{- end }}

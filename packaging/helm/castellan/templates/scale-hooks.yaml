@@ -9,7 +9,7 @@ rollback runs the hooks of an earlier revision. So a rollback has its own Jobs, 
   {{- $current := lookup "apps/v1" "StatefulSet" $.Release.Namespace .name }}
   {{- if and $current (gt (int (dig "spec" "replicas" 0 $current)) (int .replicaCount)) }}{{ $shrinks = true }}{{ end }}
 {{- end }}
-{{- $balance := include "castellan.balance" . | fromYaml }}
+{{- $balance := .Values.balance }}
 {{- $balanceSeconds := ternary (int $balance.timeoutSeconds) 0 $balance.onScale }}
 {{- $currentBrokers := lookup "apps/v1" "StatefulSet" .Release.Namespace $pools.brokers.name }}
 {{- $events := dict "check-scale" "pre-upgrade" "finish-scale" "post-upgrade" }}

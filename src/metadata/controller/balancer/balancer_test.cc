@@ -100,12 +100,12 @@ TEST(Balancer, the_mode_full_fills_new_brokers_and_then_rests) {
 TEST(Balancer, what_a_broker_receives_at_a_time_fits_into_one_directory) {
   BalancedCluster cluster(2, "repair");
   cluster.create("t", 3, {1});
-  cluster.room_bytes[2] = 2500;
+  cluster.disks[2] = {.total_bytes = 10'000, .free_bytes = 4000};
   cluster.replicas_catch_up = false;
   cluster.cordoned = {1};
   cluster.run_for(5s);
   EXPECT_EQ(cluster.reassignments(), 2);
-  cluster.room_bytes[2] = 500;
+  cluster.disks[2].free_bytes = 2000;
   cluster.replicas_catch_up = true;
   cluster.run_for(5s);
   EXPECT_EQ(cluster.status().stuck_partitions, 1);
@@ -147,8 +147,7 @@ TEST(Balancer, a_waiting_move_does_not_start_when_its_receiver_has_filled) {
   cluster.replicas_catch_up = false;
   cluster.cordoned = {1};
   cluster.run_for(3s);
-  cluster.free_bytes[2] = 500;
-  cluster.room_bytes[2] = 275;
+  cluster.disks[2] = {.total_bytes = 1500, .free_bytes = 500};
   cluster.replicas_catch_up = true;
   cluster.run_for(5s);
   EXPECT_EQ(cluster.replicas_on(2), 1);

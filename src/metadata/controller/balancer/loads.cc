@@ -76,8 +76,7 @@ void Loads::on_report(const image::Image& image, const image::BrokerRegistration
   known.free_bytes = report.free_bytes;
   using Software = balance::RunningBroker::Software;
   known.state = {.software = directories ? Software::current : Software::other,
-                 .disks = directories ? disks_of(image, *directories) : std::vector<balance::Disk>(),
-                 .reported_room = report.room_bytes < 0 ? balance::unlimited_room : report.room_bytes};
+                 .disks = directories ? disks_of(image, *directories) : std::vector<balance::Disk>()};
   // Brokers report only replicas that are in sync. Those are nearly equal, so the latest report counts.
   for (const auto& [id, bytes, bytes_per_second, has_failed] : report.replicas) {
     if (image.topics.partition({id.topic, id.index}) == nullptr) continue;

@@ -60,7 +60,6 @@ wire::LoadReport BalancedCluster::report_of(int32_t broker) const {
         failing.contains(broker) && image::contains(image.topics.partition(key)->adding(), NodeId(broker));
     report.replicas.push_back(load);
   }
-  if (room_bytes.contains(broker)) report.room_bytes = room_bytes.at(broker);
   return report;
 }
 

@@ -38,8 +38,7 @@ struct BalancedCluster : TestCluster {
   std::set<int32_t> without_reports;  // They are Castellan's, but ignore the request.
   std::set<int32_t> failing;          // They report their new replicas as failed.
   std::map<int32_t, int64_t> free_bytes;
-  std::map<int32_t, int64_t> room_bytes;
-  std::map<int32_t, wire::DirectoryLoad> disks;    // The other brokers report as an earlier release.
+  std::map<int32_t, wire::DirectoryLoad> disks;    // The other brokers report no directories.
   std::map<std::string, wire::ReplicaLoad> loads;  // of each partition of a topic
   std::set<std::string> waiting_topics;            // Their new replicas wait for the remote storage.
   bool replicas_catch_up = true;

@@ -313,6 +313,17 @@ TEST_F(Surveys, a_take_over_replaces_only_related_owners_and_can_be_reversed) {
   EXPECT_TRUE(is_owner(first) && !is_owner(third) && is_owner(unrelated));
 }
 
+TEST_F(Surveys, a_take_over_changes_only_the_object_of_an_owner_that_cannot_see_it_otherwise) {
+  for (const bool checks_take_over : {false, true}) {
+    const TopicId first = add_owner(), second(ids.uuid());
+    rig.bucket.objects[owner_key("tiered/", first)] =
+        encode_owner({.lineage = first.value, .checks_take_over = checks_take_over});
+    ASSERT_TRUE(take_over({first}, second));
+    EXPECT_FALSE(is_owner(first));
+    EXPECT_EQ(must(index_bucket(bucket())).owners.at(first).successor, checks_take_over ? TopicId() : second);
+  }
+}
+
 TEST_F(Surveys, a_take_over_that_follows_a_refused_one_is_found_by_the_next) {
   const TopicId first = add_owner(), refused(ids.uuid()), second(ids.uuid());
   ASSERT_TRUE(end_former_owners(bucket(), must(index_bucket(bucket())), {first}, refused));

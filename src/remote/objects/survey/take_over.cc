@@ -95,7 +95,8 @@ Result<void> end_former_owners(const Bucket& bucket, const BucketIndex& index, c
     if (!index.take_overs.contains(lineage) || index.take_overs.at(lineage).successor != own)
       TRY_VOID(client.write(take_over_key(prefix, lineage), encode_take_over({own})));
     if (id == own || found == index.owners.end() || !found->second.successor.value.is_zero()) continue;
-    // Castellan 1.1.0 reads only this field.
+    // An owner that is denied the read of an absent object cannot see the take-over object, and reads only this field.
+    if (found->second.checks_take_over) continue;
     Owner replaced = found->second;
     replaced.successor = own;
     TRY_VOID(client.write(owner_key(prefix, id), encode_owner(replaced)));
