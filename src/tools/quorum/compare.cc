@@ -63,7 +63,10 @@ std::string differences_text(const std::string& longest, const std::string& othe
     return fmt::format("Note: {} was restored or recovered at offset {}, and has only routine records since\n", other,
                        *comparison.diverges_at);
   }
-  if (branch.changes.empty()) return {};
+  if (branch.changes.empty()) {
+    const bool lacks_no_change = comparison.is_first_longer && comparison.first.changes.empty();
+    return lacks_no_change ? fmt::format("Note: {} has all changes of the longest log\n", other) : "";
+  }
   return fmt::format("Note: {} ends with changes that it has not seen committed:\n{}", other,
                      quorum::change_lines(branch.changes));
 }

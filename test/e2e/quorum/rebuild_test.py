@@ -14,7 +14,7 @@ from lib.node import wait_until
 from lib.paths import castellan_binary
 from lib.quorum import offline_command
 from lib.rebuild import PAGE, compare, join_later, longest_log, rebuild, recover_from
-from lib.restore import copy_volume, kill_all, named_options, restore, starts
+from lib.restore import copy_volume, kill_all, named_options, restore, starts, take_snapshot, wait_for_no_ops
 from lib.runbook import TOPIC, Records, SeparateRoles, node_id, start
 
 
@@ -200,6 +200,15 @@ class Rebuild(unittest.TestCase):
         self.controller.start()
         self.assert_drop_is_refused(leader)
         self.assert_rebuild_serves_all()
+
+    def test_a_log_that_lacks_only_no_ops_has_all_changes(self):
+        take_snapshot(self.controller)
+        wait_for_no_ops(self.brokers[0])
+        kill_all(self.brokers)
+        restore([self.controller])
+        compared = compare(self.controller, self.brokers[:1])
+        self.assertIn(f"{self.controller.data} has all changes of the longest log", compared)
+        self.assertTrue(longest_log(compared).endswith("node-101"), compared)
 
     def test_a_controller_with_an_empty_volume_takes_a_brokers_log(self):
         kill_all(self.cluster.nodes())
