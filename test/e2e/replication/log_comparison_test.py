@@ -86,7 +86,7 @@ class LogComparison(unittest.TestCase):
         for segment in (first.data / "t-0").glob("*.log"):
             segment.unlink()
         self.start(first, third)
-        expected = "waits for broker 2: replica 1 ends at offset 0 in epoch -1 and has lost records"
+        expected = "waits for broker 2: replica 1 has lost its folder"
         self.wait_for_line(self.controller, expected)
         first.restart()  # Its checkpoints no longer show the loss.
         second.start()
@@ -136,7 +136,7 @@ class LogComparison(unittest.TestCase):
             lambda n: (n.data / ".castellan_partitions").unlink()
         )
         obstacle.parent.rename(node.folder / "away")
-        self.wait_for_line(node, "t-0 is lost. Restart this broker")
+        self.wait_for_line(node, "t-0 is offline: its folder is lost. Restart this broker")
         self.assert_the_others_bring_all_back()
 
     def test_a_restart_ends_the_wait_for_the_only_eligible_replica_after_it_has_lost_records(self):
