@@ -88,7 +88,7 @@ target_sources(castellan_node PRIVATE ${GENERATED}/build_commit.cc)
 if(BUILD_TESTING OR CASTELLAN_PLANTED_FAULTS)
   castellan_library(leadership)
   castellan_library(sim EXCLUDE main.cc command_line.cc planted_server.cc
-    APART cluster workloads tiered)
+    APART cluster losses workloads tiered)
 endif()
 set(EXAMPLES ${CMAKE_SOURCE_DIR}/config)
 castellan_embed(tools/dev/embedded.inc ${EXAMPLES}/combined.properties ${EXAMPLES}/cluster.properties

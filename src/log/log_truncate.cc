@@ -36,7 +36,7 @@ void forget_truncated_bytes(Integrity& integrity, const Segment& segment, int64_
 }  // namespace
 
 Keep Log::what_to_keep_from(int64_t offset) const {
-  if (!parts_.config.is_partition) return Keep::nothing;
+  if (!parts_.config.is_partition || planted(Fault::truncated_records_not_kept)) return Keep::nothing;
   if (offset < std::max(high_watermark(), maybe_committed_end())) return Keep::until_removed;
   return offset < parts_.inherited_end ? Keep::for_some_days : Keep::nothing;
 }

@@ -154,6 +154,13 @@ bool changes_metadata(const LogEntry& entry) {
   return false;
 }
 
+std::optional<Offset> named_offset(const std::string& message) {
+  constexpr std::string_view option = "--from-offset ";
+  const size_t at = message.find(option);
+  if (at == std::string::npos) return std::nullopt;
+  return Offset{std::stoll(message.substr(at + option.size()))};
+}
+
 bool has_batch(const LogMirror& log, const LogEntry& entry) {
   const LogEntry* found = log.at(entry.base);
   return found && found->base == entry.base && found->epoch == entry.epoch && found->crc == entry.crc;

@@ -17,6 +17,8 @@ using Volumes = std::map<int, Node::Volume>;  // by node id
 bool changes_metadata(const LogEntry& entry);
 // Returns whether `log` has the same batch.
 bool has_batch(const LogMirror& log, const LogEntry& entry);
+// Returns the value of --from-offset in a node's message.
+std::optional<Offset> named_offset(const std::string& message);
 
 Volumes copy_controller_volumes(World& world);
 

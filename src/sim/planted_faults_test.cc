@@ -91,6 +91,9 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::idle_fetches_not_counted: return plan.replication_factor > 1;
     case Fault::valid_batch_proves_sync: return plan.flushes && plan.has(power) && plan.page_bytes <= 256;
     case Fault::duplicate_across_marker: return plan.transactions && plan.has(kill);
+    case Fault::reassigned_stray_deleted:
+    case Fault::truncated_records_not_kept: return plan.loss == cluster::Loss::unclean_election;
+    case Fault::recovery_keeps_producer_ids: return plan.loss == cluster::Loss::lost_metadata;
     case Fault::idle_despite_change:
     case Fault::waiter_registered_late: return plan.preemption > 0.05 && plan.max_preemption_ms > 1;
     case Fault::leader_checked_early: return plan.races_produce() && plan.replication_factor > 1 && (plan.has(election) || plan.has(stop) || plan.has(reassignment));

@@ -13,14 +13,6 @@ namespace {
 
 constexpr std::string_view restore_checker = "restore";
 
-// Returns the value of --from-offset in a node's message.
-std::optional<Offset> named_offset(const std::string& message) {
-  constexpr std::string_view option = "--from-offset ";
-  const size_t at = message.find(option);
-  if (at == std::string::npos) return std::nullopt;
-  return Offset{std::stoll(message.substr(at + option.size()))};
-}
-
 class BackupAndRestore {
  public:
   explicit BackupAndRestore(World& world) : world_(world) {}

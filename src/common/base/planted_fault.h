@@ -199,6 +199,9 @@ enum class Fault : uint8_t {
   idle_fetches_not_counted,
   valid_batch_proves_sync,
   duplicate_across_marker,
+  reassigned_stray_deleted,
+  truncated_records_not_kept,
+  recovery_keeps_producer_ids,
   // Several reactors
   waiter_registered_late,
   leader_checked_early,

@@ -3,6 +3,7 @@
 
 #include "metadata/quorum/recovery_records.h"
 
+#include "common/base/planted_fault.h"
 #include "metadata/controller/broker_changes.h"
 #include "metadata/controller/controller.h"
 #include "metadata/image/apply.h"
@@ -35,7 +36,7 @@ class RecoveryRecords {
     if (replay_.stable().empty()) return Bytes{};  // The next controller begins with the bootstrap records.
     image::MetadataRecords first;
     if (replay_.in_transaction()) controller::add(first, wire::AbortTransactionRecord{.reason = "Quorum recovery"});
-    controller::add(first, record_that_skips_producer_ids());
+    if (!planted(Fault::recovery_keeps_producer_ids)) controller::add(first, record_that_skips_producer_ids());
     TRY_VOID(append(first));
     if (plan_.are_other_voters_lost && plan_.server) TRY_VOID(fence_lost_brokers());
     if (!plan_.keeps_isr) TRY_VOID(append(records_that_start_comparisons()));

@@ -16,10 +16,10 @@ namespace castellan::sim::cluster {
 
 namespace {
 
-// Puts the brokers' log lines into the trace while it lives. Without a trace they are not written at all.
+// Puts the brokers' log lines into the trace and into Environment::log_lines while it lives.
 class BrokerLog {
  public:
-  explicit BrokerLog(const Environment& environment) : before_(spdlog::default_logger()) {
+  explicit BrokerLog(Environment& environment) : before_(spdlog::default_logger()) {
     auto logger = std::make_shared<spdlog::logger>("simulator", std::make_shared<Sink>(environment));
     logger->set_level(environment.trace ? spdlog::level::info : spdlog::level::off);
     spdlog::set_default_logger(std::move(logger));
@@ -30,16 +30,17 @@ class BrokerLog {
  private:
   class Sink final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
    public:
-    explicit Sink(const Environment& environment) : environment_(environment) {}
+    explicit Sink(Environment& environment) : environment_(environment) {}
 
    private:
     void sink_it_(const spdlog::details::log_msg& message) override {
-      environment_.trace("broker {} logs: {}", environment_.running_broker,
-                         std::string_view(message.payload.data(), message.payload.size()));
+      const std::string_view line(message.payload.data(), message.payload.size());
+      environment_.trace("broker {} logs: {}", environment_.running_broker, line);
+      environment_.log_lines[environment_.running_broker].append(line).push_back('\n');
     }
     void flush_() override {}
 
-    const Environment& environment_;
+    Environment& environment_;
   };
 
   std::shared_ptr<spdlog::logger> before_;

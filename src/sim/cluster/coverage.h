@@ -47,6 +47,19 @@ enum class Feature : uint8_t {
   restored_copies,
   reordered_directories,
   removed_folders,
+  producer_ids,
+  unclean_elections,
+  lost_metadata,
+  wrong_metadata_logs,
+  old_strays,
+  refused_leaders,  // exits of nodes whose metadata log contradicts the leader's
+  rebuilds_from_brokers,
+  dropped_metadata,
+  adoptions,
+  named_adoptions,  // those that the message of an offline replica has asked for
+  forced_elections,
+  records_in_strays,  // acknowledged, and not served
+  records_in_truncated_files,
   segments_uploaded,
   remote_segments_deleted,
   downloads,

@@ -3,6 +3,8 @@
 
 #include "sim/cluster/environment.h"
 
+#include <spdlog/spdlog.h>
+
 namespace castellan::sim::cluster {
 
 namespace {
@@ -18,6 +20,11 @@ Environment::Environment(uint64_t seed, Plan plan, std::function<void(const std:
       random(seed ^ 0x5be0cd19137e2179ULL),
       network(schedule, random, trace) {
   schedule.run_one({1'000'000'000});  // a machine has been up for a second at least
+}
+
+void Environment::record_log_lines() {
+  log_lines.clear();
+  spdlog::default_logger()->set_level(spdlog::level::info);
 }
 
 void Environment::at_top_level(Duration delay, std::function<void()> work) {

@@ -31,6 +31,8 @@ class Environment {
   // True when `done` holds. False after the timeout, or at a violation. `done` is evaluated every 20 ms.
   bool run_until(const std::function<bool()>& done, Duration timeout);
   void run_for(Duration time);
+  // Starts to fill `log_lines`. Until then the brokers format their lines only for a trace.
+  void record_log_lines();
   int64_t wall_ms() const { return SkewedClock(schedule.now_source(), 0).wall().milliseconds; }
 
   const Plan plan;
@@ -43,9 +45,12 @@ class Environment {
   SegmentWrites segment_writes;
   FlippedHeaders flipped_headers;
   Bucket bucket;
-  int log_start_failures = 0;  // failures of the brokers' operations on that checkpoint
-  bool calm = false;           // the storm has ended
-  int running_broker = 0;      // whose code runs now, for its lines in the trace
+  int log_start_failures = 0;            // failures of the brokers' operations on that checkpoint
+  bool calm = false;                     // the storm has ended
+  int running_broker = 0;                // whose code runs now, for its lines in the trace
+  std::map<int, std::string> log_lines;  // by broker
+  // The controllers have lost metadata, so a node may exit because its log contradicts the leader's.
+  bool has_two_histories = false;
 
  private:
   bool run_one(MonotonicTime until);

@@ -48,6 +48,7 @@ constexpr std::array<std::string_view, disturbance_count> disturbance_names{
     "removed-disk",
     "old-copy",
     "leader-flap",
+    "old-controllers",
     "store-error",
     "slow-store",
     "lost-object",
@@ -138,6 +139,13 @@ void plan_pipelining(Plan& plan, Prng random) {
     plan.weights[static_cast<size_t>(Disturbance::leader_flap)] = 4;
 }
 
+void plan_losses(Plan& plan, Prng random) {
+  using enum Loss;
+  if (random.chance(0.12)) plan.weights[static_cast<size_t>(Disturbance::old_controllers)] = 2;
+  if (random.chance(0.3) && plan.ending != Ending::power)
+    plan.loss = one_of(random, {unclean_election, lost_metadata, lost_metadata, wrong_metadata_log, old_stray});
+}
+
 }  // namespace
 
 std::string_view name_of(Disturbance disturbance) { return disturbance_names.at(static_cast<size_t>(disturbance)); }
@@ -185,6 +193,7 @@ Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reacto
   plan.pipelining = random.chance(0.5);
   if (plan.pipelining) plan_pipelining(plan, Prng(seed ^ 0x9b05688c2b3e6c1fULL));
   if (random.chance(0.25)) plan.open_files = one_of(random, {4U, 12U, 40U});
+  plan_losses(plan, Prng(seed ^ 0xa54ff53a5f1d36f1ULL));
   for (size_t kind = 0; kind < disturbance_count; ++kind) {
     if (without.test(kind)) plan.weights[kind] = 0;
   }

@@ -47,6 +47,7 @@ enum class Disturbance : uint8_t {
   removed_disk,
   old_copy,
   leader_flap,
+  old_controllers,
   // Only the tiered profile has the following ones.
   store_error,
   slow_store,
@@ -69,6 +70,9 @@ inline constexpr std::string_view table_topic = "table";
 
 // What happens to all brokers after they have recovered: much that is wrong on disk shows only then.
 enum class Ending : uint8_t { none, stop, kill, power };
+
+// The event at the very end of a run by which the cluster may stop serving acknowledged records (sim/losses/losses.h).
+enum class Loss : uint8_t { none, unclean_election, lost_metadata, wrong_metadata_log, old_stray };
 
 struct TopicPlan {
   std::string name;
@@ -95,13 +99,13 @@ struct Plan {
   int log_directories = 1;
   int replication_factor = 3;
   int min_isr = 2;
-  uint64_t page_bytes = 256;  // the unit in which a disk gives space to files
-  uint64_t volume_bytes = 0;  // the size that a disk reports, which decides the reserve; 0: it reports none
+  uint64_t page_bytes = 256;      // the unit in which a disk gives space to files
+  uint64_t volume_bytes = 0;      // the size that a disk reports, which decides the reserve; 0: it reports none
   bool files_need_space = false;  // A disk without a free page refuses a new file, even an empty one.
-  size_t open_files = 0;      // the capacity of each broker's cache of open files; 0: it has none
-  double interleaving = 0;    // the chance that the event loop runs between two file operations of a background task
-  size_t reactors = 1;        // per broker, which has as many cleaners and recovery threads
-  double preemption = 0;      // the chance that a reactor is suspended between two holds of partition locks
+  size_t open_files = 0;          // the capacity of each broker's cache of open files; 0: it has none
+  double interleaving = 0;  // the chance that the event loop runs between two file operations of a background task
+  size_t reactors = 1;      // per broker, which has as many cleaners and recovery threads
+  double preemption = 0;    // the chance that a reactor is suspended between two holds of partition locks
   int max_preemption_ms = 1;
   // Only one reactor can be suspended at a time, so some runs keep that for the requests of one API.
   std::optional<int16_t> preempted_api;
@@ -133,6 +137,7 @@ struct Plan {
 
   int steps = 0;
   Ending ending = Ending::none;
+  Loss loss = Loss::none;
   std::array<int, disturbance_count> weights{};
 
   bool has(Disturbance disturbance) const { return weights[static_cast<size_t>(disturbance)] > 0; }

@@ -7,6 +7,7 @@
 #include "sim/cluster/durability.h"
 #include "sim/cluster/operator_tasks.h"
 #include "sim/cluster/replica_files.h"
+#include "sim/losses/losses.h"
 #include "sim/tiered/first_claim.h"
 #include "sim/tiered/lost_objects.h"
 
@@ -69,8 +70,11 @@ class Recovery {
     }
     if (environment_.report.clean()) restart_brokers();
     await_files("cleanup", [&] { return pending_cleanup(); });
-    if (environment_.report.clean() && run_operator_task(environment_, cluster_, Prng(environment_.random.uuid().low)))
-      compare_replicas();
+    if (!environment_.report.clean()) return;
+    const Prng random(environment_.random.uuid().low);
+    if (environment_.plan.loss != Loss::none) check_loss(environment_, cluster_, workloads_, random);
+    else if (!run_operator_task(environment_, cluster_, random)) return;
+    compare_replicas();
   }
 
  private:

@@ -34,6 +34,11 @@ bool SegmentWrites::follows_its_marker(Writer& writer, const record::BatchView& 
   return last.has_ended && !batch.is_control();
 }
 
+void SegmentWrites::lose_epochs(const std::string& partition, int32_t first) {
+  for (auto at = writers_.lower_bound({partition, first}); at != writers_.end() && at->first.first == partition; ++at)
+    at->second.is_lost = true;
+}
+
 void SegmentWrites::on_write(int broker, const std::string& segment_path, BytesView bytes,
                              const FlippedHeaders& flipped, Report& report) {
   std::string partition(io::base_name(io::parent(segment_path)));
@@ -45,6 +50,7 @@ void SegmentWrites::on_write(int broker, const std::string& segment_path, BytesV
     if (batch.records_count() == 0) continue;                             // any replica may fill a gap
     if (flipped.original_epoch(batch) != batch.leader_epoch()) continue;  // a move copies it as it is
     Writer& writer = writers_.try_emplace({partition, batch.leader_epoch()}, Writer{broker}).first->second;
+    if (writer.is_lost) continue;
     if (broker == writer.broker && partition.starts_with(store::transactions_topic)) count_transactions(batch);
     // The leader's last write may have failed.
     if (broker == writer.broker && batch.base_offset() < writer.end_offset) writer.transactions.clear();

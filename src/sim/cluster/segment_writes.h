@@ -19,6 +19,8 @@ class SegmentWrites {
  public:
   void on_write(int broker, const std::string& segment_path, BytesView bytes, const FlippedHeaders& flipped,
                 Report& report);
+  // Exempts the epochs from `first` on that have a writer by now. The controllers have lost them, and use them again.
+  void lose_epochs(const std::string& partition, int32_t first);
 
  private:
   struct Transaction {
@@ -33,6 +35,7 @@ class SegmentWrites {
   struct Writer {
     int broker = 0;
     int64_t end_offset = 0;
+    bool is_lost = false;
     std::map<int64_t, Transaction> transactions;  // the last one of each producer
   };
 

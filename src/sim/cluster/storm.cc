@@ -21,6 +21,8 @@ void Storm::later(Duration delay, std::function<void()> work) {
 
 void Storm::step(Prng random) {
   random_ = random;
+  if (environment_.plan.has(Disturbance::old_controllers) && !controller_copies_)
+    controller_copies_ = copy_controllers(cluster_);
   const auto& weights = environment_.plan.weights;
   if (const int total = std::accumulate(weights.begin(), weights.end(), 0); total > 0) {
     size_t kind = 0;
@@ -65,6 +67,7 @@ bool Storm::begin(Disturbance disturbance, BrokerMachine& victim, const TopicPar
     case new_disk: return replace_disk(victim);
     case removed_disk: return remove_disk(victim);
     case old_copy: return restore_old_copy(victim);
+    case old_controllers: return restore_old_controllers(victim);
     case outage: return crash_all(victim);
     case metadata_stall: return stall_metadata(cluster_, workloads_.clients, random_);
     case leader_flap: return flap_leader(cluster_, workloads_, random_);

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "sim/cluster/cluster.h"
+#include "sim/losses/metadata_runbook.h"
 #include "sim/workloads/workloads.h"
 
 namespace castellan::sim::cluster {
@@ -54,6 +55,7 @@ class Storm {
   void install_new_disk(BrokerMachine& victim);
   bool remove_disk(BrokerMachine& victim);
   bool restore_old_copy(BrokerMachine& victim);
+  bool restore_old_controllers(BrokerMachine& victim);
   bool crash_all(BrokerMachine& victim);
   // In a random order, and in half of the calls with pauses, which leave the first ones behind.
   void for_each_broker(const std::function<void(BrokerMachine&)>& end);
@@ -74,6 +76,7 @@ class Storm {
     std::optional<BrokerEpoch> epoch;  // it has to register again
   };
   std::optional<Risk> risk_;
+  std::optional<ControllerCopies> controller_copies_;
   std::map<TopicPartition, std::set<int64_t>> damaged_;  // base offsets of batches
   std::map<TopicPartition, int> damaged_replica_;        // the first one of each partition
   std::set<TopicPartition> reassigned_;

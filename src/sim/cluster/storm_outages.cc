@@ -94,6 +94,23 @@ bool Storm::restore_old_copy(BrokerMachine& victim) {
   return true;
 }
 
+// The copy is from the start of the storm, or from the last rebuild. No broker is absent, so no record may be lost.
+bool Storm::restore_old_controllers(BrokerMachine& victim) {
+  if (!risk_whole_disk(victim)) return false;
+  const image::ImagePtr copied = controller_copies_->image;
+  // A broker without a later change would follow the old controllers, and begin a second history.
+  const bool all_refuse = std::ranges::all_of(
+      cluster_.brokers, [this](const auto& broker) { return has_later_change(broker->node(), *controller_copies_); });
+  restore_controllers(environment_, cluster_, std::move(*std::exchange(controller_copies_, std::nullopt)));
+  if (all_refuse && random_.chance(0.7)) {
+    for (const auto& controller : cluster_.controllers) controller->start();
+    run_with_two_histories(environment_, cluster_, up_to(4000));
+  }
+  rebuild_quorum(environment_, cluster_, copied, nullptr);
+  start_brokers_late();
+  return true;
+}
+
 // A power failure takes committed records from every replica that has not synced them. Without flush.messages=1 only
 // one broker may therefore lose power, and the others are killed.
 bool Storm::crash_all(BrokerMachine& victim) {

@@ -33,7 +33,8 @@ void Watchdog::check_wake_ups() {
 
 void Watchdog::check() {
   const auto check_node = [&](Node& node) {
-    if (node.running() && !node.fatal().empty())
+    const bool is_expected = environment_.has_two_histories && node.fatal().contains("contradict each other");
+    if (node.running() && !node.fatal().empty() && !is_expected)
       environment_.report.violate("exit", "node {} has stopped by itself: {}", node.id(), node.fatal());
   };
   for (const auto& controller : cluster_.controllers) check_node(controller->node());

@@ -58,6 +58,9 @@ Plan make_tiered_plan(uint64_t seed, Disturbances without, std::optional<size_t>
   Prng random(seed ^ 0x510e527fade682d1ULL);
   TieredPlan& tiered = plan.tiered.emplace();
   plan.high_rate = false;
+  // A cluster with recovered metadata must take its bucket over. This profile has endings of its own for that.
+  plan.weights[static_cast<size_t>(Disturbance::old_controllers)] = 0;
+  plan.loss = Loss::none;
   // A reassignment then makes new replicas.
   if (plan.brokers == plan.replication_factor && random.chance(0.6)) ++plan.brokers;
   plan_tiered_disturbances(plan, random);

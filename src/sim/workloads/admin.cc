@@ -24,7 +24,18 @@
 
 namespace castellan::sim::cluster {
 
+namespace {
+
 constexpr int8_t topic_resource = 2;
+
+// Returns a topic without assignments.
+wire::CreateTopicsRequest::CreatableTopic creatable_topic(const TopicPlan& plan) {
+  wire::CreateTopicsRequest::CreatableTopic topic{.name = plan.name, .num_partitions = -1, .replication_factor = -1};
+  for (const auto& [key, value] : plan.configs) topic.configs.push_back({.name = key, .value = value});
+  return topic;
+}
+
+}  // namespace
 
 template <class Response, class Request>
 void Admin::send(int broker, const Request& request, int16_t version, std::function<void(const Response&)> done) {
@@ -56,17 +67,22 @@ std::vector<int32_t> Admin::any_replicas() {
 void Admin::create(const std::vector<TopicPlan>& topics) {
   wire::CreateTopicsRequest request;
   for (const TopicPlan& plan : topics) {
-    auto& topic = request.topics.emplace_back();
-    topic.name = plan.name;
-    topic.num_partitions = topic.replication_factor = -1;
+    auto& topic = request.topics.emplace_back(creatable_topic(plan));
     for (int32_t index = 0; index < plan.partitions; ++index)
       topic.assignments.push_back({.partition_index = index, .broker_ids = any_replicas()});
-    for (const auto& [key, value] : plan.configs) topic.configs.push_back({.name = key, .value = value});
   }
   send<wire::CreateTopicsResponse>(any_broker(), request, 7, [](const wire::CreateTopicsResponse& response) {
     for (const auto& topic : response.topics)
       CHECK(error_of(&topic) != ErrorCode::INVALID_CONFIG, "{}", topic.error_message.value_or(""));
   });
+}
+
+void Admin::create_topic(const TopicPlan& topic, const std::vector<std::vector<int32_t>>& replicas) {
+  wire::CreateTopicsRequest request;
+  auto& created = request.topics.emplace_back(creatable_topic(topic));
+  for (const auto& brokers : replicas)
+    created.assignments.push_back({static_cast<int32_t>(created.assignments.size()), brokers});
+  send<wire::CreateTopicsResponse>(any_broker(), request, 7);
 }
 
 void Admin::create_planned_topics() {

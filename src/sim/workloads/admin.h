@@ -20,6 +20,8 @@ class Admin {
 
   void create_planned_topics();
   bool has_planned_topics() const;
+  // Creates a topic with one partition for each list of replicas.
+  void create_topic(const TopicPlan& topic, const std::vector<std::vector<int32_t>>& replicas);
   // Creates a topic that no other client uses, writes a record to it, or deletes it.
   void churn_topic();
   // Without `replicas` it draws some.

@@ -56,6 +56,7 @@ void Workloads::start() {
     if (plan.races_produce()) transactions->set_straggler_chance(0.35);
     if (plan.has(Disturbance::kill) || plan.has(Disturbance::outage)) transactions->set_lost_response_chance(0.05);
   }
+  if (plan.has(Disturbance::old_controllers)) short_producers.start();
   start_groups();
 }
 
@@ -120,6 +121,7 @@ std::string Workloads::wrong_assignment(const std::string& group) const {
 
 void Workloads::finish() {
   clients.finishing = true;
+  short_producers.stop();
   if (transactions) transactions->finish();
 }
 

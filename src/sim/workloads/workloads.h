@@ -12,6 +12,7 @@
 #include "sim/workloads/pipelining_producer.h"
 #include "sim/workloads/record_clients.h"
 #include "sim/workloads/share_consumer.h"
+#include "sim/workloads/short_producers.h"
 
 namespace castellan::sim::cluster {
 
@@ -38,6 +39,7 @@ class Workloads {
 
   Clients clients;
   Admin admin{clients, ledgers_};
+  ShortProducers short_producers{clients};
   std::unique_ptr<TransactionWorkload> transactions;
 
  private:

@@ -5,6 +5,7 @@
 
 #include <ranges>
 
+#include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
 #include "log/directory/partition_folder.h"
 #include "log/directory/partition_metadata.h"
@@ -63,6 +64,10 @@ void Strays::examine() {
   PathsByTopic of_missing_topics;
   for (const std::string& path : std::exchange(unexamined_, {})) {
     const auto topic = log::read_partition_metadata(context_.files, path).value_or(std::nullopt);
+    if (planted(Fault::reassigned_stray_deleted) && topic) {
+      const auto* partition = topics.partition({*topic, strays_.at(path).name.partition});
+      if (partition && !image::contains(partition->replicas(), context_.node_id)) on_topic_deleted(path);
+    }
     if (topic) of_existing_topics_[*topic].push_back(path);
     if (!topic || topics.topic(*topic)) log_kept_stray(path);
   }
