@@ -66,6 +66,15 @@ TEST_F(IdlePartition, a_follower_whose_empty_log_has_moved_fetches_the_next_reco
   expect_progress();
 }
 
+// A lack of descriptors can leave such a folder behind.
+TEST_F(IdlePartition, a_running_broker_opens_an_empty_folder_without_a_sync_on_its_event_loop) {
+  ASSERT_TRUE(cluster.broker(2).disk().memory().make_directories("/data1/new-0"));
+  workloads.admin.create_topic({.name = "new"}, {{1, 2}});
+  EXPECT_TRUE(environment.run_until([&] { return cluster.log_of(2, {"new", 0}) != nullptr; }, seconds(5)))
+      << environment.report.violation().value_or(Violation{}).what;
+  EXPECT_TRUE(becomes_healthy());
+}
+
 // No record can come while it is out of the ISR, and a fetch session omits a partition without news.
 TEST_F(IdlePartition, a_leader_that_resigns_in_an_epoch_without_records_joins_the_isr_again) {
   const TopicPartition table{std::string(table_topic), 0};  // retention would be news

@@ -65,7 +65,8 @@ class ReplicaFinder {
     if (!is_not_the_former_folder()) return {};
     found_.facts.state = *next(stored.state, FolderEvent::loss_found);
     TRY_VOID(store_folder_state(context_.files, folder(), stored.state, found_.facts.state));
-    return context_.files.sync_directory(folder());
+    found_.has_unsynced_mark = true;
+    return {};
   }
 
   // Returns whether the controller may count on records that this folder never had.

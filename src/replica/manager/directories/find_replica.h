@@ -23,6 +23,7 @@ struct FoundReplica {
   LogDirectories::Directory* directory = nullptr;
   std::vector<io::DirectoryEntry> listing;  // as in LogManager::Placement
   int64_t lost_end = 0;                     // as in StoredFolderState
+  bool has_unsynced_mark = false;           // The search has stored a new state. The caller syncs the folder.
 
   // These describe a folder that is gone.
   std::string lost_folder;  // its path, if a directory lists it

@@ -66,6 +66,11 @@ Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Pa
 
   TRY(FoundReplica found, find_replica(context_, logs_, partition, metadata));
   if (!found.refusal.empty()) return refuse(partition, std::move(found.refusal));
+  if (found.has_unsynced_mark) {
+    const std::string folder = found.directory->state->folder_path(partition.topic_partition());
+    if (has_started()) sync_folder_later(context_, partition, folder);
+    else TRY_VOID(context_.files.sync_directory(folder));
+  }
   found.facts.is_new = !old;
   if (found.facts.state == FolderState::absent && was_seen_before(partition, metadata, old))
     found.facts.state = FolderState::lost;
