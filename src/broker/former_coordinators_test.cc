@@ -7,6 +7,7 @@
 
 #include "broker/testing/test_broker.h"
 #include "coordinator/service/groups.h"
+#include "protocol/wire/messages/api_versions_response.h"
 #include "protocol/wire/messages/partition_change_record.h"
 #include "protocol/wire/messages/register_broker_record.h"
 
@@ -45,6 +46,9 @@ class FormerCoordinator : public testing::Test {
   ErrorCode fetch_when_described(std::optional<ErrorCode> error, const std::string& state = "") {
     const auto request = test_.send(wire::OffsetFetchRequest{.group_id = "my-group"}, 7);
     EXPECT_FALSE(request->answered());
+    wire::ApiVersionsResponse versions;
+    versions.api_keys = {{versions.info().key, 0, 3}, {wire::DescribeGroupsRequest::info().key, 0, 5}};
+    if (test_.brokers.sent.at(0).api_key == versions.info().key) respond(versions);
     if (error) {
       respond(wire::DescribeGroupsResponse{
           .groups = {{.error_code = static_cast<int16_t>(*error), .group_id = "my-group", .group_state = state}}});
