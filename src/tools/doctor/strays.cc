@@ -10,6 +10,7 @@
 #include "common/config/mask_secrets.h"
 #include "log/directory/partition_folder.h"
 #include "log/directory/partition_metadata.h"
+#include "log/directory/topic_partition.h"
 #include "tools/doctor/checks.h"
 
 namespace castellan::cli::doctor {
@@ -23,7 +24,7 @@ constexpr size_t max_command_bytes = 1500;
 // Returns the path as an argument that works in any folder. Returns nothing if a report would not print it unchanged.
 std::optional<std::string> path_argument(const std::string& path) {
   std::error_code error;
-  const std::string word = shell_word(std::filesystem::absolute(path, error).string());
+  std::string word = shell_word(std::filesystem::absolute(path, error).string());
   if (error || words::printable(config::mask_secrets(word), max_command_bytes) != word) return std::nullopt;
   return word;
 }
