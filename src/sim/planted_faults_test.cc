@@ -89,7 +89,7 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::unsynced_bytes_taken_for_damage: return plan.has(power) && !plan.flushes && !plan.damages_records();
     case Fault::compaction_gap_taken_for_loss: return (plan.has(kill_in_write) || plan.has(power)) && plan.segment_bytes <= 2048;
     case Fault::idle_fetches_not_counted: return plan.replication_factor > 1;
-    case Fault::valid_batch_proves_sync: return plan.flushes && plan.has(power) && plan.page_bytes <= 256;
+    case Fault::valid_batch_proves_sync: return plan.flushes && plan.has(power) && plan.page_bytes <= 1024;
     case Fault::duplicate_across_marker: return plan.transactions && plan.has(kill);
     case Fault::reassigned_stray_deleted:
     case Fault::truncated_records_not_kept: return plan.loss == cluster::Loss::unclean_election;

@@ -35,7 +35,7 @@ std::vector<std::string> find_strays(BrokerMachine& broker, const TopicPartition
 
 void adopt_strays(Environment& environment, Cluster& cluster, BrokerMachine& broker,
                   const std::vector<std::string>& strays) {
-  const image::ImagePtr image = cluster.image();
+  const image::ImagePtr& image = cluster.image();
   const auto adopted = [&]() -> Result<void> {
     io::FileSystem& files = broker.disk().memory();
     const store::StoppedNode node{broker.directories(), NodeId{broker.id()}, &image->topics};
