@@ -41,6 +41,15 @@ Result<int32_t> read_last_epoch(io::FileSystem& files, const std::string& folder
   return epoch;
 }
 
+// Returns the folder's topic id. A full disk or a power failure can tear that of a new folder, which has no records.
+Result<std::optional<TopicId>> read_topic_of_records(io::FileSystem& files, const std::string& folder) {
+  auto topic = log::read_partition_metadata(files, folder);
+  if (topic || topic.error().code != ErrorCode::CORRUPT_MESSAGE) return topic;
+  TRY(const int32_t last_epoch, read_last_epoch(files, folder));
+  if (last_epoch >= 0) return unexpected(topic.error());
+  return std::nullopt;
+}
+
 Result<void> set_aside_in(io::FileSystem& files, const std::string& path, const std::vector<std::string>& folders,
                           Prng& names) {
   TRY(const auto directory, log::LogDirectory::open(files, path));
@@ -124,7 +133,7 @@ Result<std::vector<std::string>> find_folders_with_epochs(io::FileSystem& files,
       // The copy of a move can become the replica.
       if (folder.kind != log::FolderKind::live && folder.kind != log::FolderKind::future) continue;
       const std::string folder_path = io::join(path, folder.name);
-      TRY(const auto topic, log::read_partition_metadata(files, folder_path));
+      TRY(const auto topic, read_topic_of_records(files, folder_path));
       const auto dropped = topic ? epochs.find({*topic, folder.partition.partition}) : epochs.end();
       if (dropped == epochs.end()) continue;
       TRY(const int32_t last_epoch, read_last_epoch(files, folder_path));

@@ -332,6 +332,16 @@ TEST_F(Rebuilding, a_broker_with_a_damaged_log_drops_it_and_keeps_its_partitions
   EXPECT_TRUE(planned.text().contains("retention.ms of topic orders to 5")) << planned.text();
 }
 
+TEST_F(Rebuilding, a_torn_topic_id_stops_a_drop_only_in_a_folder_with_records) {
+  store(1, original.add({election(2), election(1, 1)}));
+  see_recovered_leader();
+  const std::string replica = store_replica(0, 1);
+  ASSERT_TRUE(files.replace_file(replica + "/partition.metadata", as_bytes("version: 0\ntop")));
+  EXPECT_TRUE(drop(common_end).error().message.contains("has no topic_id"));
+  ASSERT_TRUE(files.remove(replica + "/00000000000000000000.log"));
+  EXPECT_TRUE(drop(common_end).value().strays.empty());
+}
+
 TEST_F(Rebuilding, only_a_replicated_folder_with_records_of_a_dropped_epoch_becomes_a_stray) {
   store(1, original.add({election(2), election(1, 1)}));
   see_recovered_leader();
