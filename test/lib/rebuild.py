@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from lib.node import Node, wait_until
+from lib.quorum import offline_command
 from lib.restore import kill_all, named_options, starts
 from lib.runbook import Runbook
 
@@ -72,6 +73,11 @@ def join_later(node: Node) -> str:
         if starts(node):
             return shown
         values = {"server.properties": node.write_properties(), "OFFSET": named_offset(node)}
+        options = ("drop-metadata", *named_options(node))
+        if "add --give-up-changes" in (refused := offline_command(node, *options, "--dry-run").stderr):
+            shown += refused
+            assert offline_command(node, *options, "--give-up-changes", "--yes").returncode == 0
+            continue
         shown += PAGE.run("server.properties --from-offset OFFSET --dry-run", values)
         PAGE.run("server.properties --from-offset OFFSET --yes", values)
     raise AssertionError(node.log_tail())

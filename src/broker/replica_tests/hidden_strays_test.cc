@@ -75,7 +75,15 @@ TEST_F(HiddenStrays, the_message_names_each_of_several) {
   EXPECT_TRUE(reason.contains(stray_) && reason.contains("/data/t-0.1234-stray")) << reason;
 }
 
-TEST_F(HiddenStrays, one_has_no_part_in_an_election) {
+TEST_F(HiddenStrays, the_last_leader_stays_offline_unless_it_has_had_a_later_folder) {
+  start_with_leader(no_leader, {1});
+  expect_stopped();
+  TestBroker::must(disk_->replace_file("/data/.castellan_partitions", as_bytes(fmt::format("+ {} 0\n", topic_))));
+  start_with_leader(no_leader, {1});
+  EXPECT_EQ(state(), FolderState::lost);
+}
+
+TEST_F(HiddenStrays, that_of_another_replica_has_no_part_in_an_election) {
   start_with_leader(no_leader, {});
   EXPECT_EQ(report_log(replica().replica(), std::nullopt).condition, wire::LogCondition::replaced);
   elect(2);
@@ -94,6 +102,15 @@ TEST_F(HiddenStrays, a_replica_that_is_elected_without_a_folder_stays_offline_un
   elect(2);
   EXPECT_EQ(log_end(), 0);
   EXPECT_EQ(state(), FolderState::records_lost);
+}
+
+TEST_F(HiddenStrays, so_does_one_whose_empty_folder_has_been_in_the_isr) {
+  copy_stray("/data/t-0");
+  add_file("00000000000000000000.log");
+  start_with_leader(2, {1, 2});
+  EXPECT_EQ(state(), FolderState::whole);
+  elect(1);
+  expect_stopped();
 }
 
 TEST_F(HiddenStrays, so_does_one_that_is_elected_before_it_has_copied_a_record) {

@@ -41,11 +41,23 @@ TEST_F(OldMarks, a_lost_history_without_a_leader_is_compared_and_can_lead) {
   add_file(lost_history);
   start_with_leader(no_leader, {1});
   EXPECT_EQ(state(), FolderState::records_lost);
-  EXPECT_FALSE(has_file(lost_history));
   EXPECT_FALSE(test_->ready) << "the broker registers again, as after a crash";
   elect(1);
   EXPECT_EQ(log_end(), 1);
   EXPECT_EQ(state(), FolderState::whole);
+  elect(2);
+  EXPECT_EQ(log_end(), 1);
+  EXPECT_FALSE(has_file(lost_history));
+}
+
+TEST_F(OldMarks, a_lost_history_becomes_a_stray_also_if_another_broker_is_elected_later) {
+  add_file(lost_history);
+  start_with_leader(no_leader, {});
+  start_with_leader(no_leader, {});
+  EXPECT_EQ(log_end(), 1);
+  elect(2);
+  EXPECT_EQ(log_end(), 0);
+  EXPECT_EQ(count_strays(), 1);
 }
 
 TEST_F(OldMarks, maybe_committed_records_are_still_kept_by_a_truncation) {
@@ -66,7 +78,7 @@ TEST_F(OldMarks, a_maybe_committed_file_that_the_stored_high_watermark_has_reach
 
 TEST_F(OldMarks, a_failed_conversion_is_repeated_before_the_log_serves) {
   add_file(lost_history);
-  fail_operation(Operation::rename, "castellan.");
+  fail_operation(Operation::open, "castellan.records-lost");
   start_with_leader(no_leader, {});
   EXPECT_TRUE(replica().offline());
   disk_->fail_when({});

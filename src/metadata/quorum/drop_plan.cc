@@ -7,6 +7,7 @@
 
 #include <set>
 
+#include "log/segment.h"
 #include "metadata/quorum/drop_metadata.h"
 #include "metadata/quorum/dropped_epochs.h"
 #include "metadata/quorum/recovery_epoch.h"
@@ -39,14 +40,14 @@ bool has_partition_with_history(const image::Image& image) {
   return false;
 }
 
-// Returns the names of the partitions that have left all replicas which the quorum may have for them. Without an offset
+// Returns the names of the partitions that have left a replica which the quorum may have for them. Without an offset
 // of the divergence, those are the replicas of any record.
 std::set<std::string> moved_partitions(const StoredLog& log, const image::Image& before, bool is_whole_log) {
   std::set<std::string> names;
   const auto check = [&](const image::PartitionKey& key, const auto& earlier) {
     const image::Partition* now = log.image.topics.partition(key);
     const auto stays = [now](auto id) { return image::contains(now->replicas(), NodeId{id}); };
-    if (now && std::ranges::none_of(earlier, stays))
+    if (now && !std::ranges::all_of(earlier, stays))
       names.insert(fmt::format("{}-{}", log.image.topics.topic(key.topic)->name, key.partition));
   };
   for (const auto& [id, topic] : before.topics.by_id) {
@@ -62,6 +63,30 @@ std::set<std::string> moved_partitions(const StoredLog& log, const image::Image&
     }
   }
   return names;
+}
+
+Result<bool> has_segment_changed_since(const io::FileSystem& files, const std::string& folder, WallTime time) {
+  TRY(const auto entries, files.list(folder));
+  for (const io::DirectoryEntry& entry : entries) {
+    if (!entry.name.ends_with(log::log_suffix)) continue;
+    TRY(const int64_t modified, files.modified_ms(io::join(folder, entry.name)));
+    if (modified >= time.milliseconds) return true;
+  }
+  return false;
+}
+
+// A restored controller also elects brokers that have not contacted it, in epochs under which the original history has
+// records. Takes a folder out of `strays` if it has only such epochs, and is older than the whole tail.
+Result<void> keep_unchanged_folders(io::FileSystem& files, std::span<const StoredBatch> tail,
+                                    const image::Image& before, const std::vector<std::string>& log_dirs,
+                                    std::vector<std::string>& strays) {
+  TRY(const auto served,
+      find_folders_with_epochs(files, log_dirs, epochs_begun_by(tail, before, Leaders::unfenced_in_tail)));
+  for (const std::string& folder : std::exchange(strays, {})) {
+    TRY(const bool has_changed, has_segment_changed_since(files, folder, tail.front().written));
+    if (has_changed || std::ranges::contains(served, folder)) strays.push_back(folder);
+  }
+  return {};
 }
 
 std::unexpected<Error> refuse_drop(const DropPlan& plan, bool is_whole_log) {
@@ -106,9 +131,9 @@ Result<DropPlan> plan_drop(io::FileSystem& files, const Survey& survey, const Dr
       (options.from ? has_changed_partition(before, log->image) : has_partition_with_history(log->image));
   if (needs_recovery && !is_recovered) return refuse_drop(plan, !options.from);
   const auto moved = moved_partitions(*log, before, !options.from);
-  if (!moved.empty() && !options.accepts_empty_partitions) {
+  if (!moved.empty() && !options.gives_up_changes) {
     return fail(ErrorCode::INVALID_REQUEST,
-                "the quorum may lack a reassignment of {}. The earlier replicas have deleted their records, and would "
+                "the quorum may lack a reassignment of {}. The removed replicas have deleted their records, and may "
                 "serve an empty log. Nothing was changed.\n{}{}. To leave those records in strays instead, add "
                 "--give-up-changes",
                 fmt::join(moved, ", "), plan.text(), raft::rebuild_advice);
@@ -116,7 +141,15 @@ Result<DropPlan> plan_drop(io::FileSystem& files, const Survey& survey, const Dr
   const DroppedEpochs epochs =
       options.from ? epochs_begun_by(log->tail(*options.from), before) : epochs_begun_after_creation(*log);
   TRY(plan.strays, find_folders_with_epochs(files, options.log_dirs, epochs));
-  return plan;
+  if (options.from && !plan.strays.empty())
+    TRY_VOID(keep_unchanged_folders(files, log->tail(*options.from), before, options.log_dirs, plan.strays));
+  if (plan.strays.empty() || options.gives_up_changes) return plan;
+  // No metadata record shows that a broker has stored records, so `compare` may have preferred another log.
+  return fail(ErrorCode::INVALID_REQUEST,
+              "this node has stored records under the changes that it would give up. Nothing was changed.\n{}To keep "
+              "them, stop all nodes, and rebuild the quorum from this node's log with `castellan quorum recover "
+              "--config FILE --from DIR`. To leave them in strays instead, add --give-up-changes",
+              plan.text());
 }
 
 }  // namespace castellan::quorum

@@ -25,7 +25,7 @@ namespace castellan::quorum {
 struct DropOptions {
   std::optional<Offset> from;         // nothing for the whole log
   std::vector<std::string> log_dirs;  // none unless the node is a broker
-  bool accepts_empty_partitions = false;
+  bool gives_up_changes = false;
 };
 
 struct DropPlan {

@@ -157,7 +157,8 @@ std::string strays_text(const std::vector<std::string>& folders) {
   if (folders.empty()) return {};
   std::string text =
       "These folders have records of leader epochs that are given up. Each becomes a stray, and its partition is "
-      "copied again. Those records are no longer served, unless `castellan storage adopt` brings the stray back:\n";
+      "copied again. Those records are no longer served. doc/operations/runbooks/stray-replicas.md says how to "
+      "produce them again:\n";
   for (const std::string& folder : folders) text += fmt::format("  {}\n", folder);
   return text;
 }

@@ -125,6 +125,7 @@ class Rebuilding : public testing::Test {
     builder.append(0, std::nullopt, as_bytes("value"));
     EXPECT_TRUE(files.make_directories(path) && log::write_partition_metadata(files, path, TopicId{orders}));
     EXPECT_TRUE(files.replace_file(path + "/00000000000000000000.log", builder.finish()));
+    EXPECT_TRUE(files.set_modified_ms(path + "/00000000000000000000.log", recovery_time.milliseconds));
     return path;
   }
 
@@ -208,6 +209,7 @@ TEST_F(Rebuilding, the_rebuilt_log_has_the_sources_changes_and_trusts_no_isr_or_
   EXPECT_GT(image.next_producer_id, int64_t{1} << 32);
   EXPECT_TRUE(image.topics.partition("orders", 0)->isr().empty());
   EXPECT_EQ(image.topics.partition("orders", 0)->leader(), no_node);
+  EXPECT_GE(image.topics.partition("orders", 0)->leader_epoch().value, 10'000);
   EXPECT_EQ(image.topics.partition("orders", 1)->leader(), NodeId{1}) << "an only replica has nothing to wait for";
 
   store(1, common);
@@ -322,6 +324,14 @@ TEST_F(Rebuilding, a_reassignment_whose_loss_empties_a_partition_is_dropped_only
   EXPECT_TRUE(plan_drop(files, read(1).survey, {common_end, {"/node1"}, true}));
 }
 
+TEST_F(Rebuilding, so_is_one_that_has_removed_only_some_replicas) {
+  const std::vector kept{1, 2};
+  store(1, original.add({{.message = wire::PartitionChangeRecord{
+                              .partition_id = 0, .topic_id = orders, .isr = kept, .replicas = kept}}}));
+  see_recovered_leader();
+  EXPECT_TRUE(drop(common_end).error().message.contains("lack a reassignment of orders-0"));
+}
+
 TEST_F(Rebuilding, a_broker_with_a_damaged_log_drops_it_and_keeps_its_partitions) {
   original.add({election(2)}).add({producer_ids}).add({no_op}).add({setting("retention.ms", "5")});
   original.bytes[original.bytes.size() - 130] ^= 1;
@@ -342,6 +352,13 @@ TEST_F(Rebuilding, a_torn_topic_id_stops_a_drop_only_in_a_folder_with_records) {
   EXPECT_TRUE(drop(common_end).value().strays.empty());
 }
 
+TEST_F(Rebuilding, a_folder_from_before_a_restore_stays_although_the_restored_controller_has_used_its_epoch) {
+  store(1, common.restored().add({election(2)}));
+  see_recovered_leader();
+  ASSERT_TRUE(files.set_modified_ms(store_replica(0, 1) + "/00000000000000000000.log", common.time + 1));
+  EXPECT_TRUE(drop(common_end).value().strays.empty());
+}
+
 TEST_F(Rebuilding, only_a_replicated_folder_with_records_of_a_dropped_epoch_becomes_a_stray) {
   store(1, original.add({election(2), election(1, 1)}));
   see_recovered_leader();
@@ -349,8 +366,10 @@ TEST_F(Rebuilding, only_a_replicated_folder_with_records_of_a_dropped_epoch_beco
   store_replica(1, 1);
   EXPECT_TRUE(drop(common_end).value().strays.empty());
   const std::vector<std::string> replica{store_replica(0, 1)};
-  EXPECT_EQ(drop(common_end).value().strays, replica);
-  EXPECT_EQ(drop(std::nullopt).value().strays, replica);
+  for (const auto from : {std::optional(common_end), std::optional<Offset>()}) {
+    EXPECT_TRUE(drop(from).error().message.contains("has stored records under the changes"));
+    EXPECT_EQ(plan_drop(files, read(1).survey, {from, {"/node1"}, true}).value().strays, replica);
+  }
   EXPECT_TRUE(drop(common_end, {"/node1", "/unmounted"}).error().message.contains("/unmounted is missing"));
 
   auto state = log::LogDirectory::open(files, "/node1").value();

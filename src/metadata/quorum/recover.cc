@@ -91,12 +91,14 @@ Result<RecoveryPlan> plan_with_log(const Survey& survey, const Survey& kept, con
     return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}: epoch {} leaves no room for a higher one", survey.directory, highest_epoch);
   }
   const raft::Voter self{.key = {options.node, DirectoryId{*survey.meta.directory_id}}, .endpoints = options.listeners, .kraft_version = raft::kraft_versions};
+  const raft::VoterSet& voters = kept.voters.empty() ? options.static_voters : kept.voters;
   return RecoveryPlan{.survey = survey,
                       .self = self,
-                      .voters_before = kept.voters.empty() ? options.static_voters : kept.voters,
+                      .voters_before = voters,
                       .epoch = highest_epoch + epochs_skipped_by_recovery,
                       .server = options.server,
-                      .are_other_voters_lost = !options.source,
+                      // Of four or more voters, a second one can survive the loss of the majority, and have more records.
+                      .are_other_voters_lost = !options.source && voters.size() <= 3,
                       .keeps_isr = options.keeps_isr};
 }
 
@@ -131,7 +133,7 @@ std::string RecoveryPlan::text() const {
   if (are_other_voters_lost && voters_before.size() > 1) {
     line("Note", "if the other voters are brokers too, these are fenced, and leave every ISR and ELR. A partition with no replica beyond the voters does not wait for them");
   }
-  if (are_other_voters_lost) line("Warning", "changes that only other nodes have are lost. If `castellan quorum compare DIR...` finds a longer log on any node, add --from DIR");
+  if (!rebuild) line("Warning", "changes that only other nodes have are lost. If `castellan quorum compare DIR...` finds a longer log on any node, add --from DIR");
   if (!after_damage.empty()) text += "These changes can be read after the damage, and are given up:\n" + after_damage;
   return rebuild ? text + rebuild->losses : text;
 }

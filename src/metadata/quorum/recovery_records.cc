@@ -7,6 +7,7 @@
 #include "metadata/controller/broker_changes.h"
 #include "metadata/controller/controller.h"
 #include "metadata/image/apply.h"
+#include "metadata/image/snapshot.h"
 #include "metadata/quorum/logged_records.h"
 #include "protocol/record/builder.h"
 
@@ -16,6 +17,8 @@ namespace {
 
 // No cluster gives out so many ids between two copies of its metadata.
 constexpr int64_t producer_ids_skipped = int64_t{1} << 32;
+// Nor does it elect so many leaders of one partition.
+constexpr int32_t leader_epochs_skipped = 10'000;
 
 class RecoveryRecords {
  public:
@@ -64,14 +67,14 @@ class RecoveryRecords {
     for (const auto& [id, topic] : tip.topics.by_id) {
       for (const auto& [index, partition] : topic.partitions) {
         if (!has_logs_to_compare(partition)) continue;
-        wire::PartitionChangeRecord change{.partition_id = index, .topic_id = id.value};
-        change.isr.emplace();
-        change.leader_recovery_state = static_cast<int8_t>(image::LeaderRecoveryState::RECOVERING);
-        if (partition.leader() != no_node) change.leader = no_node.value;
-        if (!partition.elr().empty()) change.eligible_leader_replicas.emplace();
-        if (!partition.last_known_elr().empty()) change.last_known_elr.emplace();
-        controller::add(records, std::move(change),
-                        tip.features.version_or_minimum().partition_change_record_version());
+        image::PartitionState state = partition.state();
+        state.leader = no_node;
+        state.isr = state.elr = state.last_known_elr = {};
+        state.recovery = image::LeaderRecoveryState::RECOVERING;
+        state.leader_epoch = state.leader_epoch + leader_epochs_skipped;
+        ++state.partition_epoch;
+        records.push_back(
+            image::partition_record({id, index}, state, tip.features.version_or_minimum(), tip.features.elr_enabled()));
       }
     }
     return records;

@@ -5,7 +5,7 @@
 //
 //  - Producer ids continue far above those of the log.
 //  - Each replicated partition loses its leader, ISR, ELR and last leader. The controller then waits for all replicas,
-//    and compares their logs.
+//    and compares their logs. Its leader epochs continue far above, so that a truncation finds records of lost ones.
 //
 // If the other voters are lost, their brokers are too. They are fenced before the survivor starts, and leave the ELR.
 // A partition that has no replica beyond them and the survivor keeps its state, because no other log is left to

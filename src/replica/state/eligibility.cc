@@ -9,6 +9,20 @@
 
 namespace castellan::partition {
 
+namespace {
+
+// Returns whether an empty log in the stray's place would let its offsets be given out again.
+bool needs_stray(const Eligibility& eligibility, const FolderFacts& facts) {
+  if (eligibility.replicas == 1) return true;
+  if (eligibility.leader != no_node) return eligibility.leader == eligibility.self;
+  // The comparison would take the last leader's log for lost, and elect a replica that had left the ISR.
+  const bool has_led_last = std::ranges::contains(eligibility.isr, eligibility.self) ||
+                            std::ranges::contains(eligibility.last_known_elr, eligibility.self);
+  return has_led_last && facts.stray_may_be_latest;
+}
+
+}  // namespace
+
 bool Eligibility::counts_as_complete() const {
   // Without the ELR feature, a leaderless partition keeps such a replica in its ISR.
   const bool isr_counts = leader == no_node && !is_recovering;
@@ -21,7 +35,7 @@ bool Eligibility::others_have_records() const {
 
 OpenDecision decide_open(const Eligibility& eligibility, const FolderFacts& facts) {
   using enum OpenDecision::Action;
-  if (facts.hides_stray && depends_on_own_records(eligibility, facts.state)) return {wait, FolderState::stray};
+  if (facts.hides_stray && needs_stray(eligibility, facts)) return {wait, FolderState::stray};
   if (has_live_folder(facts.state)) return {open, facts.state};
   if (facts.state == FolderState::absent && facts.is_new) return {create, *next(facts.state, FolderEvent::created)};
   if (!is_folder_due(eligibility, facts.state)) return {wait, facts.state};
@@ -31,17 +45,13 @@ OpenDecision decide_open(const Eligibility& eligibility, const FolderFacts& fact
 bool is_folder_due(const Eligibility& eligibility, FolderState state) {
   // Until the election, the absence shows the loss at each start. Unlike a mark, it needs no space and no sync.
   if (state == FolderState::absent) return eligibility.leader != no_node;
-  if (state == FolderState::stray) return eligibility.others_have_records();
+  if (state == FolderState::stray) return eligibility.leader != no_node && eligibility.leader != eligibility.self;
   if (state != FolderState::lost) return false;
   // A controller of Apache Kafka may elect this replica before its resignation arrives, whatever the others have. Only
   // a comparison of the logs withdraws the resignation.
   const bool has_won_comparison = eligibility.leader == eligibility.self && eligibility.is_recovering &&
                                   eligibility.is_unassigned && !planted(Fault::elected_folder_not_created);
   return has_won_comparison || eligibility.others_have_records();
-}
-
-bool depends_on_own_records(const Eligibility& eligibility, FolderState state) {
-  return eligibility.replicas == 1 || (eligibility.leader == eligibility.self && may_lack_records(state));
 }
 
 bool must_register_as_crashed(const Eligibility& eligibility, FolderState state) {

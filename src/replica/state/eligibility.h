@@ -25,6 +25,7 @@ struct Eligibility {
   size_t replicas = 0;
   std::span<const NodeId> isr;
   std::span<const NodeId> elr;
+  std::span<const NodeId> last_known_elr;
   bool is_recovering = false;
   bool is_unassigned = false;  // The replica has no directory, and none is recorded as lost.
 
@@ -39,6 +40,8 @@ struct FolderFacts {
   FolderState state = FolderState::absent;
   bool is_new = false;       // The broker has got the replica while it was running.
   bool hides_stray = false;  // The replica has never had records here, and a stray with its topic id has.
+  // Nothing shows a later folder than that stray, such as an assignment to another log directory.
+  bool stray_may_be_latest = false;
 };
 
 struct OpenDecision {
@@ -53,8 +56,6 @@ struct OpenDecision {
 OpenDecision decide_open(const Eligibility& eligibility, const FolderFacts& facts);
 // Returns whether a replica that waits in this state can get a log now.
 bool is_folder_due(const Eligibility& eligibility, FolderState state);
-// Returns whether no other replica will bring records, so that an empty log would give their offsets out again.
-bool depends_on_own_records(const Eligibility& eligibility, FolderState state);
 // Returns whether a starting broker must register as after a crash because of this replica.
 bool must_register_as_crashed(const Eligibility& eligibility, FolderState state);
 // Returns whether the folder of a replica that serves is whole again. An ISR below the minimum does not advance the

@@ -52,12 +52,21 @@ TEST(Eligibility, a_stray_stops_only_a_replica_that_would_serve_an_empty_log_in_
   for (const FolderState state : {absent, lost, whole, records_lost}) {
     const FolderFacts facts{.state = state, .hides_stray = true};
     EXPECT_EQ(decide_open({.self = self[0], .replicas = 1}, facts), stopped);
-    EXPECT_EQ(decide_open(winner, facts) == stopped, state != whole);
+    EXPECT_EQ(decide_open(winner, facts), stopped);
     EXPECT_EQ(decide_open(leaderless, facts), decide_open(leaderless, {.state = state}));
     EXPECT_EQ(decide_open(follower, facts), decide_open(follower, {.state = state}));
   }
   EXPECT_FALSE(is_folder_due(leaderless, stray));
   EXPECT_TRUE(is_folder_due(follower, stray));
+}
+
+TEST(Eligibility, the_last_leader_reports_no_lost_folder_beside_a_stray_that_may_be_its_log) {
+  const FolderFacts facts{.hides_stray = true, .stray_may_be_latest = true};
+  const Eligibility with_elr{.self = self[0], .replicas = 3, .last_known_elr = self};
+  EXPECT_EQ(decide_open(with_elr, facts).state, stray);
+  EXPECT_EQ(decide_open({.self = self[0], .replicas = 3, .isr = self}, facts).state, stray);
+  EXPECT_EQ(decide_open(with_elr, {.hides_stray = true}).state, absent);
+  EXPECT_EQ(decide_open(leaderless, facts).state, absent);
 }
 
 TEST(Eligibility, records_that_may_be_committed_keep_a_folder_from_being_whole_below_the_minimum_isr) {

@@ -61,8 +61,8 @@ Result<void> run_drop_metadata(Node& node, std::optional<Offset> from, io::FileS
   TRY(const auto survey, survey_node(node));
   TRY_VOID(quorum::check_may_drop(survey, {}, true));
   if (disk != nullptr) TRY_VOID(copy_directory(files, *disk, Node::directory));
-  TRY(const auto plan,
-      quorum::plan_drop(disk != nullptr ? *disk : files, survey, {.from = from, .log_dirs = log_dirs}));
+  TRY(const auto plan, quorum::plan_drop(disk != nullptr ? *disk : files, survey,
+                                         {.from = from, .log_dirs = log_dirs, .gives_up_changes = true}));
   if (disk != nullptr) {
     TRY_VOID(disk->remove_all(Node::directory));
     TRY_VOID(quorum::set_folders_aside(*disk, log_dirs, plan.strays, now));

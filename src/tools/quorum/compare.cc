@@ -60,8 +60,10 @@ std::string differences_text(const std::string& longest, const std::string& othe
   }
   if (branch.matters) return "Warning: " + branch_text(other, longest, branch);
   if (branch.is_begun_later) {
-    return fmt::format("Note: {} was restored or recovered at offset {}, and has only routine records since\n", other,
-                       *comparison.diverges_at);
+    return fmt::format(
+        "Note: {} was restored or recovered at offset {}, and has only routine records since. If a combined node has "
+        "stored records meanwhile, `recover` or `drop-metadata` refuses there\n",
+        other, *comparison.diverges_at);
   }
   if (branch.changes.empty()) {
     const bool lacks_no_change = comparison.is_first_longer && comparison.first.changes.empty();

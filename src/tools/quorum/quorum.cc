@@ -61,7 +61,7 @@ CommandLine quorum_command_line() {
            {"drop-metadata", "Makes a stopped node give up its metadata log, so that it fetches the leader's. Keeps a copy.",
             {{"--config", "-c", Kind::value, true, 0, "The node's configuration file."},
              {"--from-offset", "", Kind::value, false, 0, "Gives up only the records from this offset on, which the node's message names.", Option::Type::int64},
-             {"--give-up-changes", "", Kind::flag, false, 0, "Also gives up a reassignment after which no earlier replica has the partition's records."},
+             {"--give-up-changes", "", Kind::flag, false, 0, "Accepts that records are no longer served, and stay only in strays."},
              {"--dry-run", "", Kind::flag, false, 1, "Shows the planned change, and changes nothing."},
              {"--yes", "", Kind::flag, false, 1, "Moves the metadata log and its snapshots aside."}}},
            {"compare", "Shows which of several stopped nodes has the longest metadata log.", {}, "DIR", "The metadata log directory of a stopped controller or broker, or a copy."}}};

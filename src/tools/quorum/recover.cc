@@ -134,13 +134,13 @@ Result<std::string> drop_node_metadata(const std::string& config_file, RecoverMo
   TRY_VOID(quorum::check_may_drop(survey, static_voters(server), server.bootstrap_servers.size() > 1));
   const auto log_dirs = partition_directories(server);
   const auto from = from_offset.transform([](int64_t offset) { return Offset{offset}; });
-  TRY(const auto plan, quorum::plan_drop(environment.files, survey, {.from = from, .log_dirs = log_dirs, .accepts_empty_partitions = gives_up_changes}));
+  TRY(const auto plan, quorum::plan_drop(environment.files, survey, {.from = from, .log_dirs = log_dirs, .gives_up_changes = gives_up_changes}));
   const std::string dropped = from_offset ? fmt::format("its records from offset {} on", *from_offset) : "this log and its snapshots";
   const std::string text = fmt::format("If the quorum lacks changes that you need, rebuild it from this log instead: doc/operations/runbooks/lost-quorum.md\n"
                                        "The metadata log in {} ends at offset {} in epoch {}.\n"
                                        "Node {} gives up {}, and fetches the leader's at its next start.{}\n{}",
                                        survey.folder, survey.end.offset, survey.end.epoch, server.node_id, dropped,
-                                       plan.strays.empty() ? " No partition is changed." : "", plan.text());
+                                       plan.strays.empty() ? " This command changes no partition. The next start makes strays of those that the leader does not know." : "", plan.text());
   if (mode == RecoverMode::dry_run) return text + "DRY RUN: nothing was changed.\n";
   if (mode == RecoverMode::show) {
     environment.out << text;

@@ -75,7 +75,7 @@ class LostLeaderEpoch(unittest.TestCase):
         for _ in range(5):
             if starts(last):
                 break
-            options, files = named_options(last), list(last.data.glob("orders-*/*"))
+            options, files = [*named_options(last), "--give-up-changes"], list(last.data.glob("orders-*/*"))
             self.assertEqual(offline_command(last, "drop-metadata", "--dry-run", *options).returncode, 0)
             self.assertEqual(list(last.data.glob("orders-*/*")), files)
             self.assertEqual(offline_command(last, "drop-metadata", "--yes", *options).returncode, 0)

@@ -158,13 +158,38 @@ class Rebuild(unittest.TestCase):
         def waiting():
             return next((broker for broker in self.brokers if "storage adopt" in broker.log_text()), None)
 
-        broker = wait_until(waiting, 60, self.records.logs)
+        self.adopt_stray(wait_until(waiting, 60, self.records.logs))
+        self.records.assert_all_served()
+
+    def test_an_adopted_stray_of_lost_leader_epochs_is_truncated_by_a_later_leader(self):
+        first, second, stale = self.brokers
+        copy_volume(self.controller)
+        stale.stop()
+        for broker in (first, second):
+            broker.restart()
+            self.records.wait_for_isr(first, second)
+        self.records.write(5)
+        del self.records.values[0][5:]
+        kill_all(self.cluster.nodes())
+        restore([self.controller])
+        recover_from(self.controller, self.controller.data)
+        self.controller.start()
+        for broker in self.brokers:
+            join_later(broker)
+        self.records.wait_for_isr(*self.brokers)
+        self.records.write(10)
+        self.adopt_stray(first)
+        self.records.wait_for_isr(*self.brokers)
+        for broker in (second, stale):
+            broker.stop()
+        wait_until(lambda: self.records.read(0) == self.records.values[0], 60, self.records.logs)
+
+    def adopt_stray(self, broker):
         broker.stop()
         (stray,) = broker.data.glob(f"{TOPIC}-0.*-stray")
         command = [castellan_binary(), "storage", "adopt", "--config", broker.write_properties(), stray]
         subprocess.run(command, check=True, capture_output=True, timeout=60)
         broker.start()
-        self.records.assert_all_served()
 
     def lose_a_longer_retention(self):
         self.set_retention(1)

@@ -10,9 +10,9 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.cluster import Cluster
 from lib.node import wait_until
-from lib.quorum import Broker
+from lib.quorum import Broker, offline_command
 from lib.rebuild import PAGE, bring_back, compare, join_later, longest_log, rebuild, recover_from
-from lib.restore import copy_volume, kill_all, restore
+from lib.restore import copy_volume, kill_all, named_options, restore, starts
 from lib.runbook import SHORT_TIMEOUTS, TOPIC, Records, start
 
 
@@ -74,6 +74,45 @@ class RebuildVoters(unittest.TestCase):
         self.start_cluster("broker,controller", 1, ["--feature", "eligible.leader.replicas.version=0"])
         self.restore_voters()
         self.rebuild_and_check()
+
+    def test_records_that_restored_combined_nodes_have_stored_are_not_given_up_unnoticed(self):
+        self.start_cluster("broker,controller", 0)
+        first, second, later = self.voters
+        copy_volume(first)
+        copy_volume(second)
+        with first.connect(timeout=30) as connection:
+            self.assertEqual(connection.create_topic("late", replicas=[[later.node_id]]), 0)
+        wait_until(lambda: (later.data / "late-0").exists(), 60, later.log_tail)
+        copy_volume(later)
+        restore(self.voters)
+        start(first, second)
+        self.records.wait_for_isr(first, second)
+        self.records.write(5)
+        rebuild(later, self.nodes)
+        self.assertFalse(starts(first))
+        refused = offline_command(first, "drop-metadata", "--yes", *named_options(first))
+        self.assertRegex(refused.stderr, f"(?s)has stored records.*{TOPIC}-0.*--from DIR")
+        kill_all(self.nodes)
+        recover_from(first, first.data)
+        first.start()
+        for other in (second, later):
+            bring_back(other, first)
+        self.records.assert_all_served()
+
+    def test_a_second_survivor_of_five_voters_keeps_the_records_that_the_recovered_one_lacks(self):
+        voters = self.enterContext(Cluster(["castellan"] * 5, SHORT_TIMEOUTS)).nodes
+        stale = voters[0]
+        records = Records(voters)
+        records.write(5)
+        stale.stop()
+        records.wait_for_isr(*voters[1:])
+        records.write(5)
+        kill_all(voters)
+        self.assertEqual(offline_command(stale, "recover", "--yes").returncode, 0)
+        stale.start()
+        for other in voters[1:]:
+            bring_back(other, stale)
+        records.assert_all_served()
 
     def test_brokers_keep_running_while_a_lost_majority_is_recovered(self):
         self.start_cluster("controller", 3)

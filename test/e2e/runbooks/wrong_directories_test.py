@@ -112,6 +112,57 @@ class WrongMetadataLog(unittest.TestCase):
     def test_three_nodes_that_start_before_the_adoption_wait_for_it(self):
         self.start_before_the_adoption(self.three_nodes())
 
+    def test_a_replica_outside_the_isr_is_not_elected_before_the_others_adopt_their_strays(self):
+        *current, stale = nodes = self.three_nodes()
+        self.nodes = nodes
+        self.start_with("right")
+        records = Records(nodes)
+        records.write(5)
+        stale.stop()
+        records.wait_for_isr(*current)
+        records.write(5)
+        self.kill_all()
+        self.nodes = current
+        self.start_with("wrong")
+        self.kill_all()
+        self.nodes = nodes
+        self.start_with("right")
+        wait_until(lambda: any("castellan storage adopt" in node.log_text() for node in current), 60, records.logs)
+        wait_until(lambda: any("is unavailable" in node.log_text() for node in nodes), 60, records.logs)
+        self.kill_all()
+        for node in current:
+            METADATA.run("--all\n", {"server.properties": node.write_properties()})
+        start(*nodes)
+        records.assert_all_served()
+
+
+class AllStartWithoutADisk(unittest.TestCase):
+    def test_no_empty_replica_leads_until_the_strays_are_adopted(self):
+        nodes = self.enterContext(Cluster(["castellan"] * 3, SHORT_TIMEOUTS, start=False)).nodes
+
+        def start_with(*names, cordoned=False):
+            for node in nodes:
+                node.kill()
+            for node in nodes:
+                node.properties["log.dirs"] = ",".join(str(node.folder / name) for name in (node.data.name, *names))
+                node.properties["cordoned.log.dirs"] = str(node.data) if cordoned else None
+                format_node(node, *node.initial, "--ignore-formatted")
+            start(*nodes)
+
+        start_with("second", cordoned=True)
+        records = Records(nodes)
+        records.write(5)
+        start_with()
+        records.wait_for_isr(*nodes)
+        start_with("second")
+        wait_until(lambda: any("castellan storage adopt" in node.log_text() for node in nodes), 60, records.logs)
+        for node in nodes:
+            node.kill()
+        for node in nodes:
+            METADATA.run("--all\n", {"server.properties": node.write_properties()})
+        start(*nodes)
+        records.assert_all_served()
+
 
 class StartWithoutADisk(unittest.TestCase):
     def setUp(self):

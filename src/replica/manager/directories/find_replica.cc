@@ -3,8 +3,10 @@
 
 #include "replica/manager/directories/find_replica.h"
 
+#include "common/logging/logger.h"
 #include "log/directory/partition_folder.h"
 #include "replica/manager/context.h"
+#include "replica/manager/directories/folder_changes.h"
 #include "replica/manager/directories/folder_marks.h"
 #include "replica/manager/directories/old_marks.h"
 #include "replica/manager/partitions/eligibility_of.h"
@@ -29,11 +31,23 @@ class ReplicaFinder {
     found_.strays = logs_.strays().find_with_records(name_, partition_.id().topic);
     found_.facts.hides_stray =
         !found_.strays.empty() && (!found_.directory || !log::may_have_had_records(context_.files, folder()));
+    found_.facts.stray_may_be_latest = found_.facts.hides_stray && !shows_later_folder();
     return std::move(found_);
   }
 
  private:
   std::string folder() const { return found_.directory->state->folder_path(name_); }
+
+  // Returns whether the journal or the metadata shows that the replica has had another folder than its strays.
+  bool shows_later_folder() const {
+    if (found_.facts.state == FolderState::lost) return true;
+    const DirectoryId assigned = metadata_.directory_of(context_.node_id);
+    const auto* directory = logs_.directories().by_id(assigned);
+    const auto lies_there = [&](const std::string& stray) {
+      return directory && stray == io::join(directory->path, io::base_name(stray));
+    };
+    return !assigned.value.is_reserved() && std::ranges::none_of(found_.strays, lies_there);
+  }
 
   Result<void> convert_marks() {
     std::vector<io::DirectoryEntry> own_listing;
@@ -41,7 +55,8 @@ class ReplicaFinder {
       TRY(own_listing, context_.files.list(folder()));
     }
     const auto& listing = found_.listing.empty() ? own_listing : found_.listing;
-    if (has_lost_history(listing) && metadata_.leader() != no_node && metadata_.leader() != context_.node_id)
+    if (log::has_entry(listing, log::lost_history_mark) && metadata_.leader() != no_node &&
+        metadata_.leader() != context_.node_id)
       return replace_lost_history();
     const int64_t high_watermark = found_.directory->state->open_options(name_, {}).high_watermark;
     TRY(const bool has_converted, convert_old_marks(context_.files, folder(), listing, high_watermark));
@@ -65,7 +80,7 @@ class ReplicaFinder {
     if (!is_not_the_former_folder()) return {};
     found_.facts.state = *next(stored.state, FolderEvent::loss_found);
     TRY_VOID(store_folder_state(context_.files, folder(), stored.state, found_.facts.state));
-    found_.has_unsynced_mark = true;
+    sync_folder_later(context_, partition_, folder());
     return {};
   }
 
@@ -109,6 +124,20 @@ class ReplicaFinder {
 Result<FoundReplica> find_replica(Context& context, LogManager& logs, Partition& partition,
                                   const image::Partition& metadata) {
   return ReplicaFinder(context, logs, partition, metadata).find();
+}
+
+bool must_open_again(Context& context, LogManager& logs, const Partition& partition, const image::Partition& metadata) {
+  if (metadata.leader() == no_node) return false;
+  const bool leads = metadata.leader() == context.node_id;
+  const std::string& folder = partition.log()->folder().directory();
+  if (partition.replica().folder() == FolderState::records_lost && has_lost_history(context.files, folder)) {
+    if (!leads) return true;
+    // The change of the folder's state syncs it. A mark that stays only makes a stray of this copy later.
+    if (const auto ended = end_lost_history(context.files, folder); !ended)
+      logging::server.warn("{}", ended.error().message);
+  }
+  return leads && partition.log()->log_end_offset() == 0 &&
+         !logs.strays().find_with_records(partition.topic_partition(), partition.id().topic).empty();
 }
 
 }  // namespace castellan::store

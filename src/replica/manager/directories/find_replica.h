@@ -23,7 +23,6 @@ struct FoundReplica {
   LogDirectories::Directory* directory = nullptr;
   std::vector<io::DirectoryEntry> listing;  // as in LogManager::Placement
   int64_t lost_end = 0;                     // as in StoredFolderState
-  bool has_unsynced_mark = false;           // The search has stored a new state. The caller syncs the folder.
 
   // These describe a folder that is gone.
   std::string lost_folder;  // its path, if a directory lists it
@@ -34,5 +33,8 @@ struct FoundReplica {
 
 Result<FoundReplica> find_replica(Context& context, LogManager& logs, Partition& partition,
                                   const image::Partition& metadata);
+
+// Returns whether a replica that has a log may not keep it under this metadata. A leader's old mark is removed.
+bool must_open_again(Context& context, LogManager& logs, const Partition& partition, const image::Partition& metadata);
 
 }  // namespace castellan::store

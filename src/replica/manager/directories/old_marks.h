@@ -18,11 +18,13 @@
 
 namespace castellan::store {
 
-// Returns whether the folder with these entries must not follow a leader, because no truncation would find the records
-// that differ.
-bool has_lost_history(std::span<const io::DirectoryEntry> listing);
+// Returns whether the folder must not follow a leader, because no truncation would find the records that differ.
+bool has_lost_history(const io::FileSystem& files, const std::string& folder);
+// Removes that mark from a folder whose replica is elected.
+Result<void> end_lost_history(io::FileSystem& files, const std::string& folder);
 
-// Replaces the old marks by the state records_lost, if they still have a meaning. Returns whether the folder had any.
+// Gives the folder the state records_lost if an old mark still has a meaning. A lost history keeps its mark until the
+// next election. Returns whether the folder had any old mark.
 Result<bool> convert_old_marks(io::FileSystem& files, const std::string& folder,
                                std::span<const io::DirectoryEntry> listing, int64_t stored_high_watermark);
 

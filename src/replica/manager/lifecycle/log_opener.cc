@@ -66,11 +66,6 @@ Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Pa
 
   TRY(FoundReplica found, find_replica(context_, logs_, partition, metadata));
   if (!found.refusal.empty()) return refuse(partition, std::move(found.refusal));
-  if (found.has_unsynced_mark) {
-    const std::string folder = found.directory->state->folder_path(partition.topic_partition());
-    if (has_started()) sync_folder_later(context_, partition, folder);
-    else TRY_VOID(context_.files.sync_directory(folder));
-  }
   found.facts.is_new = !old;
   if (found.facts.state == FolderState::absent && was_seen_before(partition, metadata, old))
     found.facts.state = FolderState::lost;
@@ -245,17 +240,11 @@ Result<void> LogOpener::refuse(Partition& partition, std::string reason) {
 }
 
 bool LogOpener::review_folder(Partition& partition, const image::Partition& metadata) {
-  const auto eligibility = eligibility_of(context_.node_id, metadata);
-  const FolderState state = partition.replica().folder();
   if (partition.offline()) {
-    if (!is_folder_due(eligibility, state)) return false;
+    if (!is_folder_due(eligibility_of(context_.node_id, metadata), partition.replica().folder())) return false;
   } else {
-    const bool leads_without_records =
-        may_lack_records(state) && partition.log()->log_end_offset() == 0 && metadata.leader() == context_.node_id;
-    if (!leads_without_records ||
-        logs_.strays().find_with_records(partition.topic_partition(), partition.id().topic).empty())
-      return false;
-    partitions_.take_offline(partition, "it has no records");
+    if (!must_open_again(context_, logs_, partition, metadata)) return false;
+    partitions_.take_offline(partition, "its folder is being examined");
   }
   open_or_create(partition, metadata, true);
   if (partition.offline()) return false;

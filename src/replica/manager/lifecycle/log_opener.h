@@ -23,7 +23,7 @@ class LogOpener {
 
   // `old`: the partition was in the metadata before this process started, so its records may lie somewhere.
   void open_or_create(Partition& partition, const image::Partition& metadata, bool old);
-  // Decides again about a replica without records, whose metadata has changed. Returns whether it has got a log.
+  // Decides again about a replica's folder if the new metadata requires that. Returns whether it has got a log.
   bool review_folder(Partition& partition, const image::Partition& metadata);
   // Stores the state records_lost if `log` has lost its end. After an error the log must not serve, because that would
   // lower the checkpoints which show the loss.

@@ -101,7 +101,7 @@ void ReplicaUpdates::update(const image::Topic& topic, int32_t index, const imag
   }
   // The metadata may be older than the state that the leader and the controller have agreed on since.
   if (!fresh && metadata.partition_epoch() < slot->state().partition_epoch()) return;
-  const bool rebuilt = !fresh && partitions_.opener().review_folder(*slot, metadata);
+  const bool rebuilt = (!fresh || !slot->offline()) && partitions_.opener().review_folder(*slot, metadata);
   if (!slot->offline() && !slot->replica().is_incomplete() && !begin_archive_wait(context_, *slot, metadata) &&
       is_in_sync(eligibility_of(context_.node_id, metadata), slot->config().min_insync_replicas,
                  slot->log()->maybe_committed_end() > 0))

@@ -16,6 +16,7 @@ inline partition::Eligibility eligibility_of(NodeId self, const image::Partition
           .replicas = metadata.replicas().size(),
           .isr = metadata.isr(),
           .elr = metadata.elr(),
+          .last_known_elr = metadata.last_known_elr(),
           .is_recovering = metadata.recovery() == image::LeaderRecoveryState::RECOVERING,
           .is_unassigned = metadata.directory_of(self) == directory_unassigned};
 }
