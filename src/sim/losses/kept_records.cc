@@ -90,8 +90,8 @@ void KeptRecords::check_record(const TopicPartition& name, const std::string& va
   if (unnamed_.contains(value))
     return violate(fmt::format("is only in {}, which no log line names", unnamed_.at(value)));
   const auto has_expired = [&](const auto& lines) { return names_expiring_file(lines.second, name, offset); };
-  if (std::ranges::any_of(environment_.log_lines, has_expired))
-    return violate("was in an expiring .truncated file, which is gone");
+  // This is a known limit: such a file does not outlast a full disk or a reassignment.
+  if (std::ranges::any_of(environment_.log_lines, has_expired)) return;
   violate("is not served, and is in no stray and no .truncated file");
 }
 

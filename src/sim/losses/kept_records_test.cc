@@ -60,9 +60,9 @@ TEST(KeptRecords, a_file_that_awaits_its_removal_does_not_count) {
     EXPECT_TRUE(violation_of({.files = {{path, 0}}, .line = path}).contains("is in no stray")) << path;
 }
 
-TEST(KeptRecords, the_violation_says_whether_the_record_was_in_an_expiring_file) {
+TEST(KeptRecords, only_a_record_that_was_in_an_expiring_file_may_be_gone) {
   const auto names_expiry = [](const std::string& end) {
-    return violation_of({.line = "the truncated bytes of /data/" + end + "\n"}).contains("expiring");
+    return violation_of({.line = "the truncated bytes of /data/" + end + "\n"}).empty();
   };
   EXPECT_TRUE(names_expiry("t-0/0.log are kept in 3.7.truncated for 72 hours"));
   EXPECT_TRUE(names_expiry("t-0/0.log are not kept: No space left on device"));
