@@ -93,10 +93,11 @@ class RebuildVoters(unittest.TestCase):
         refused = offline_command(first, "drop-metadata", "--yes", *named_options(first))
         self.assertRegex(refused.stderr, f"(?s)has stored records.*{TOPIC}-0.*--from DIR")
         kill_all(self.nodes)
-        recover_from(first, first.data)
-        first.start()
-        for other in (second, later):
-            bring_back(other, first)
+        recovered = offline_command(later, "recover", "--from", first.data, "--give-up-changes", "--yes")
+        self.assertEqual(recovered.returncode, 0, recovered.stderr)
+        later.start()
+        for other in (first, second):
+            bring_back(other, later)
         self.records.assert_all_served()
 
     def test_a_second_survivor_of_five_voters_keeps_the_records_that_the_recovered_one_lacks(self):

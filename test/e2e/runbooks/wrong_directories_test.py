@@ -13,6 +13,7 @@ from lib.doctor import format_node
 from lib.group_members import call
 from lib.node import Node, wait_until
 from lib.paths import castellan_binary
+from lib.restore import kill_all
 from lib.runbook import SHORT_TIMEOUTS, TOPIC, Records, Runbook, start
 from lib.strays import EXAMPLE, PAGE, adopt, diagnose, remove_as_the_doctor_says, strays
 
@@ -141,8 +142,7 @@ class AllStartWithoutADisk(unittest.TestCase):
         nodes = self.enterContext(Cluster(["castellan"] * 3, SHORT_TIMEOUTS, start=False)).nodes
 
         def start_with(*names, cordoned=False):
-            for node in nodes:
-                node.kill()
+            kill_all(nodes)
             for node in nodes:
                 node.properties["log.dirs"] = ",".join(str(node.folder / name) for name in (node.data.name, *names))
                 node.properties["cordoned.log.dirs"] = str(node.data) if cordoned else None
@@ -156,8 +156,7 @@ class AllStartWithoutADisk(unittest.TestCase):
         records.wait_for_isr(*nodes)
         start_with("second")
         wait_until(lambda: any("castellan storage adopt" in node.log_text() for node in nodes), 60, records.logs)
-        for node in nodes:
-            node.kill()
+        kill_all(nodes)
         for node in nodes:
             METADATA.run("--all\n", {"server.properties": node.write_properties()})
         start(*nodes)
