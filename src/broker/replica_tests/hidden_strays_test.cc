@@ -84,7 +84,7 @@ TEST_F(HiddenStrays, the_last_leader_stays_offline_unless_it_has_had_a_later_fol
 }
 
 TEST_F(HiddenStrays, that_of_another_replica_has_no_part_in_an_election) {
-  start_with_leader(no_leader, {});
+  start_with_leader(no_leader, {2});
   EXPECT_EQ(report_log(replica().replica(), std::nullopt).condition, wire::LogCondition::replaced);
   elect(2);
   EXPECT_EQ(log_end(), 0);
@@ -94,7 +94,7 @@ TEST_F(HiddenStrays, that_of_another_replica_has_no_part_in_an_election) {
 }
 
 TEST_F(HiddenStrays, a_replica_that_is_elected_without_a_folder_stays_offline_until_another_one_leads) {
-  start_with_leader(no_leader, {});
+  start_with_leader(no_leader, {2});
   elect(1);
   expect_stopped();
   lose_leader();

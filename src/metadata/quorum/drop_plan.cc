@@ -148,7 +148,8 @@ Result<DropPlan> plan_drop(io::FileSystem& files, const Survey& survey, const Dr
   return fail(ErrorCode::INVALID_REQUEST,
               "this node has stored records under the changes that it would give up. Nothing was changed.\n{}To keep "
               "them, stop all nodes, and rebuild the quorum from this node's log with `castellan quorum recover "
-              "--config FILE --from DIR`. To leave them in strays instead, add --give-up-changes",
+              "--config FILE --from DIR`, on the same controller as before. To leave them in strays instead, add "
+              "--give-up-changes",
               plan.text());
 }
 

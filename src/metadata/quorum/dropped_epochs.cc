@@ -57,16 +57,14 @@ Result<void> set_aside_in(io::FileSystem& files, const std::string& path, const 
   for (const log::PartitionFolder& folder : directory->folders()) {
     const std::string from = io::join(path, folder.name);
     if (!std::ranges::binary_search(folders, from)) continue;
-    TRY(const auto topic, log::read_partition_metadata(files, from));
     TRY_VOID(
         files.rename(from, io::join(path, log::folder_name(folder.partition, log::FolderKind::stray, names.uuid()))));
     directory->forget(folder.partition);
-    if (topic) directory->forget_made(*topic, folder.partition.partition);
   }
-  // Entries that a crash leaves behind only report the folder as lost.
+  // The journal keeps its entries. The broker then reports these folders as lost, and no election waits for the strays.
   TRY_VOID(files.sync_directory(path));
-  if (const auto purge = directory->begin_purge()) TRY_VOID(purge->run());
-  return directory->sync_made();
+  const auto purge = directory->begin_purge();
+  return purge ? purge->run() : Result<void>{};
 }
 
 }  // namespace

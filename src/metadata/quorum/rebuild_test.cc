@@ -382,7 +382,7 @@ TEST_F(Rebuilding, only_a_replicated_folder_with_records_of_a_dropped_epoch_beco
   EXPECT_EQ(state->folders().front().kind, log::FolderKind::stray);
   EXPECT_FALSE(state->clean_shutdown());
   EXPECT_TRUE(state->recovery_points.empty());
-  EXPECT_EQ(state->made_partitions().size(), 1U);
+  EXPECT_EQ(state->made_partitions().size(), 2U);
 }
 
 }  // namespace rebuild_test

@@ -16,9 +16,10 @@ bool needs_stray(const Eligibility& eligibility, const FolderFacts& facts) {
   if (eligibility.replicas == 1) return true;
   if (eligibility.leader != no_node) return eligibility.leader == eligibility.self;
   // The comparison would take the last leader's log for lost, and elect a replica that had left the ISR.
-  const bool has_led_last = std::ranges::contains(eligibility.isr, eligibility.self) ||
-                            std::ranges::contains(eligibility.last_known_elr, eligibility.self);
-  return has_led_last && facts.stray_may_be_latest;
+  // A recovery of the quorum forgets which replica that was.
+  const auto last = eligibility.isr.empty() ? eligibility.last_known_elr : eligibility.isr;
+  const bool may_have_led_last = last.empty() ? eligibility.elr.empty() : std::ranges::contains(last, eligibility.self);
+  return may_have_led_last && facts.stray_may_be_latest;
 }
 
 }  // namespace

@@ -66,7 +66,9 @@ TEST(Eligibility, the_last_leader_reports_no_lost_folder_beside_a_stray_that_may
   EXPECT_EQ(decide_open(with_elr, facts).state, stray);
   EXPECT_EQ(decide_open({.self = self[0], .replicas = 3, .isr = self}, facts).state, stray);
   EXPECT_EQ(decide_open(with_elr, {.hides_stray = true}).state, absent);
-  EXPECT_EQ(decide_open(leaderless, facts).state, absent);
+  EXPECT_EQ(decide_open(leaderless, facts).state, stray) << "the last leader is not known";
+  EXPECT_EQ(decide_open({.self = self[0], .replicas = 3, .last_known_elr = other}, facts).state, absent);
+  EXPECT_EQ(decide_open({.self = self[0], .replicas = 3, .elr = other}, facts).state, absent);
 }
 
 TEST(Eligibility, records_that_may_be_committed_keep_a_folder_from_being_whole_below_the_minimum_isr) {

@@ -13,7 +13,7 @@ from lib.node import wait_until
 from lib.quorum import Broker, offline_command
 from lib.rebuild import PAGE, bring_back, compare, join_later, longest_log, rebuild, recover_from
 from lib.restore import copy_volume, kill_all, named_options, restore, starts
-from lib.runbook import SHORT_TIMEOUTS, TOPIC, Records, start
+from lib.runbook import SHORT_TIMEOUTS, TOPIC, Records, Runbook, start
 
 
 class RebuildVoters(unittest.TestCase):
@@ -99,6 +99,39 @@ class RebuildVoters(unittest.TestCase):
         for other in (first, second):
             bring_back(other, later)
         self.records.assert_all_served()
+
+    def test_a_replica_outside_the_isr_is_not_elected_beside_the_strays_of_a_later_topic(self):
+        self.voters = self.enterContext(Cluster(["castellan"] * 3, SHORT_TIMEOUTS, start=False)).nodes
+        *restored, stale = self.voters
+        for voter in self.voters:
+            voter.properties["metadata.log.dir"] = str(voter.folder / "metadata")
+            voter.format()
+        start(*self.voters)
+        kill_all(self.voters)
+        for voter in restored:
+            shutil.copytree(voter.folder / "metadata", voter.folder / "copy")
+        start(*self.voters)
+        records = Records(self.voters)
+        records.write(5)
+        stale.stop()
+        records.wait_for_isr(*restored)
+        records.write(5)
+        kill_all(self.voters)
+        for voter in restored:
+            shutil.rmtree(voter.folder / "metadata")
+            (voter.folder / "copy").rename(voter.folder / "metadata")
+        start(*restored)
+        kill_all(self.voters)
+        recover_from(stale, stale.folder / "metadata")
+        stale.start()
+        for voter in restored:
+            bring_back(voter, stale)
+            wait_until(lambda voter=voter: "castellan storage adopt" in voter.log_text(), 60, voter.log_tail)
+        kill_all(restored)
+        for voter in restored:
+            Runbook("../metadata-directory").run("--all\n", {"server.properties": voter.write_properties()})
+        start(*restored)
+        records.assert_all_served()
 
     def test_a_second_survivor_of_five_voters_keeps_the_records_that_the_recovered_one_lacks(self):
         voters = self.enterContext(Cluster(["castellan"] * 5, SHORT_TIMEOUTS)).nodes

@@ -9,6 +9,7 @@
 //   3. set the partition's folders aside         has lost that replica's folder
 //   4. remove the name's checkpoint entries      the same
 //   5. give the stray its name                   recovers it, and reports that it may lack records
+//   6. list it in the directory's journal        the same. Without this step, its first append lists it
 
 #include "replica/manager/directories/adoption.h"
 
@@ -68,15 +69,19 @@ Result<std::vector<DisplacedFolder>> displace_folders(io::FileSystem& files, con
   return displaced;
 }
 
-// Removes the entries, which describe another folder: its log start offset would delete records of the stray. Also
-// lists the directory's adopted folders in its journal, so that their loss is noticed.
-Result<void> update_directory(log::LogDirectory& directory, const AdoptionPlan& plan) {
+// Removes the entries, which describe another folder: its log start offset would delete records of the stray.
+Result<void> forget_checkpoint_entries(log::LogDirectory& directory, const AdoptionPlan& plan) {
+  for (const AdoptionPlan::Adoption& adoption : plan.adoptions) directory.forget(adoption.name);
+  const auto purge = directory.begin_purge();
+  return purge ? purge->run() : Result<void>{};
+}
+
+// Lists the adopted folders, so that their loss is noticed. An entry beside the stray would show a later folder.
+Result<void> list_in_journal(log::LogDirectory& directory, const AdoptionPlan& plan) {
   for (const AdoptionPlan::Adoption& adoption : plan.adoptions) {
-    directory.forget(adoption.name);
     if (adoption.directory == directory.path() && adoption.topic)
       directory.note_made({{*adoption.topic, adoption.name.partition}});
   }
-  if (const auto purge = directory.begin_purge()) TRY_VOID(purge->run());
   return directory.sync_made();
 }
 
@@ -102,10 +107,12 @@ Result<std::vector<DisplacedFolder>> adopt(io::FileSystem& files, const Adoption
   for (const AdoptionPlan::Adoption& adoption : plan.adoptions) TRY_VOID(mark_for_adoption(files, adoption.stray));
   TRY(auto displaced, displace_folders(files, plan, prng));
   TRY_VOID(sync_log_dirs(files, plan));
-  for (const auto& directory : directories) TRY_VOID(update_directory(*directory, plan));
+  for (const auto& directory : directories) TRY_VOID(forget_checkpoint_entries(*directory, plan));
   TRY_VOID(sync_log_dirs(files, plan));
   for (const AdoptionPlan::Adoption& adoption : plan.adoptions)
     TRY_VOID(files.rename(adoption.stray, io::join(adoption.directory, log::folder_name(adoption.name))));
+  TRY_VOID(sync_log_dirs(files, plan));
+  for (const auto& directory : directories) TRY_VOID(list_in_journal(*directory, plan));
   TRY_VOID(sync_log_dirs(files, plan));
   return displaced;
 }

@@ -178,6 +178,17 @@ TEST(Adoption, is_completed_by_a_second_run_after_an_error_or_a_crash_at_any_ope
   }
 }
 
+TEST(Adoption, lists_no_folder_in_the_journal_while_it_is_a_stray) {
+  Node node;
+  const std::string stray = node.add_stray("/a", orders_id, "old");
+  node.files.fail_when([&](io::MemoryFileSystem::Operation operation, const std::string& path) {
+    const bool fails = operation == io::MemoryFileSystem::Operation::rename && (path == stray || path == "/a/orders-0");
+    return fails ? std::optional(EIO) : std::nullopt;
+  });
+  ASSERT_FALSE(node.run({stray}));
+  EXPECT_FALSE((*log::LogDirectory::open(node.files, "/a"))->made(orders_id, 0));
+}
+
 TEST(Adoption, of_all_replaces_an_unused_folder_and_passes_over_an_unused_stray) {
   Node node;
   node.add_folder("/b/orders-0", orders_id, "");

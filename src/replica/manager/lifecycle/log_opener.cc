@@ -98,7 +98,10 @@ Result<void> LogOpener::act(Partition& partition, const image::Partition& metada
   if (!chosen.directory) return refuse(partition, std::move(chosen.refusal));
   set_state(partition, metadata, decision.state);
   if (decision.action == Action::create) return create(partition, *chosen.directory);
-  await_leader(partition, *chosen.directory, assigned);
+  await_leader(partition, *chosen.directory);
+  // An assignment to a stray's directory would make the next start take that stray for the replica's last folder.
+  if (assigned != chosen.directory->id && found.strays.empty())
+    partitions_.resignations().report(partition, chosen.directory->id);
   return {};
 }
 
@@ -223,11 +226,10 @@ Result<void> LogOpener::create(Partition& partition, LogDirectories::Directory& 
   return unexpected(std::move(last));
 }
 
-void LogOpener::await_leader(Partition& partition, LogDirectories::Directory& directory, DirectoryId assigned) {
+void LogOpener::await_leader(Partition& partition, LogDirectories::Directory& directory) {
   place(partition, directory);
   partition.set_reopening(nullptr);
   partition.set_offline(Replica::Refused{}, "it has no folder, and gets one when the partition has a leader");
-  if (assigned != directory.id) partitions_.resignations().report(partition, directory.id);
 }
 
 Result<void> LogOpener::refuse(Partition& partition, std::string reason) {

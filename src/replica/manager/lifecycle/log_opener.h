@@ -51,7 +51,7 @@ class LogOpener {
   // Creates the log in `first`, or in another directory if that one fails.
   Result<void> create(Partition& partition, LogDirectories::Directory& first);
   // Keeps the replica offline until its partition has a leader. It will then get a folder in `directory`.
-  void await_leader(Partition& partition, LogDirectories::Directory& directory, DirectoryId assigned);
+  void await_leader(Partition& partition, LogDirectories::Directory& directory);
   void set_state(Partition& partition, const image::Partition& metadata, FolderState state);
   void note_state(const image::Partition& metadata, FolderState state);
   void place(Partition& partition, LogDirectories::Directory& directory);
