@@ -16,6 +16,7 @@ from lib.quorum import offline_command
 from lib.rebuild import PAGE, compare, join_later, longest_log, rebuild, recover_from
 from lib.restore import copy_volume, kill_all, named_options, restore, starts, take_snapshot, wait_for_no_ops
 from lib.runbook import TOPIC, Records, SeparateRoles, node_id, start
+from lib.strays import reassign_and_wait
 
 
 class Rebuild(unittest.TestCase):
@@ -184,8 +185,30 @@ class Rebuild(unittest.TestCase):
             broker.stop()
         wait_until(lambda: self.records.read(0) == self.records.values[0], 60, self.records.logs)
 
+    def test_an_adopted_stray_keeps_the_records_of_a_reassignment_that_is_given_up(self):
+        removed, stayed, added = self.brokers
+        reassign_and_wait(self.records, removed, stayed)
+        copy_volume(self.controller)
+        reassign_and_wait(self.records, stayed, added)
+        self.records.write(1)
+        kill_all(self.cluster.nodes())
+        restore([self.controller])
+        recover_from(self.controller, self.controller.data)
+        self.controller.start()
+        while not any(stayed.data.glob(f"{TOPIC}-0.*-stray")):
+            self.assertFalse(starts(stayed))
+            options = ("drop-metadata", "--yes", *named_options(stayed))
+            self.assertIn("may lack a reassignment", offline_command(stayed, *options).stderr)
+            self.assertEqual(offline_command(stayed, *options, "--give-up-changes").returncode, 0)
+        self.adopt_stray(stayed)
+        for broker in (removed, added):
+            join_later(broker)
+        self.records.wait_for_isr(removed, stayed)
+        self.assertEqual(self.records.read(0), self.records.values[0])
+
     def adopt_stray(self, broker):
-        broker.stop()
+        if broker.running():
+            broker.stop()
         (stray,) = broker.data.glob(f"{TOPIC}-0.*-stray")
         command = [castellan_binary(), "storage", "adopt", "--config", broker.write_properties(), stray]
         subprocess.run(command, check=True, capture_output=True, timeout=60)
