@@ -146,10 +146,10 @@ Result<DropPlan> plan_drop(io::FileSystem& files, const Survey& survey, const Dr
   if (plan.strays.empty() || options.gives_up_changes) return plan;
   // No metadata record shows that a broker has stored records, so `compare` may have preferred another log.
   return fail(ErrorCode::INVALID_REQUEST,
-              "this node has stored records under the changes that it would give up. Nothing was changed.\n{}To keep "
-              "them, stop all nodes, and rebuild the quorum from this node's log with `castellan quorum recover "
-              "--config FILE --from DIR`, on the same controller as before. To leave them in strays instead, add "
-              "--give-up-changes",
+              "this node has stored records under the changes that it would give up. Nothing was changed.\n{}If "
+              "clients have written them and you need them, stop all nodes, and rebuild the quorum from this node's "
+              "log with `castellan quorum recover --config FILE --from DIR`, on the same controller as before. If "
+              "the node has only copied them, or to leave them in strays, add --give-up-changes",
               plan.text());
 }
 

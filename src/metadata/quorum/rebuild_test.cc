@@ -29,7 +29,7 @@ constexpr Uuid orders{7, 7};
 constexpr WallTime recovery_time{1'800'000'000'000};
 const std::string cluster = "cluster-cluster-cluste";
 
-Record setting(std::string name, std::string value, int8_t type = 2) {
+Record setting(const std::string& name, const std::string& value, int8_t type = 2) {
   return {.message = wire::ConfigRecord{
               .resource_type = type, .resource_name = type == 2 ? "orders" : "2", .name = name, .value = value}};
 }

@@ -14,8 +14,8 @@ using enum FolderState;
 using enum FolderEvent;
 
 constexpr std::array states{absent, lost, whole, records_lost, archive_unchecked, incomplete_copy, stray};
-constexpr std::array events{created,     created_again,  loss_found,       elected_without_proof, in_sync,
-                            copy_closed, original_found, original_missing, adopted};
+constexpr std::array events{created,        created_again,    loss_found, elected_without_proof, in_sync, copy_closed,
+                            original_found, original_missing, adopted};
 
 TEST(FolderStates, only_a_new_replica_or_the_isr_ends_the_doubt_about_records) {
   for (const FolderState state : states) {

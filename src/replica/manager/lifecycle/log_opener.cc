@@ -159,7 +159,7 @@ Result<void> LogOpener::note_loss(Partition& partition, const image::Partition& 
       partition.log_id().number == 0 && entry != synced.end() && log.log_end_offset() < entry->second;
   if (!lacks_synced && log.lost_end() == 0 && !partition.replica().is_incomplete()) return {};
   note_state(metadata, FolderState::records_lost);
-  const auto recorded = record_loss(context_, partition, log);
+  auto recorded = record_loss(context_, partition, log);
   if (recorded || metadata.replicas().size() > 1) return recorded;
   // No election compares an only replica.
   logging::server.warn("{}", recorded.error().message);
