@@ -213,6 +213,8 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {timeout_without_last_leader, "timeout-without-last-leader", "Without the last leader's log, a timeout ends the wait for the other replicas."},
     {silent_broker_elected, "silent-broker-elected", "A new controller elects a broker that has sent it no heartbeat."},
     {elected_folder_not_created, "elected-folder-not-created", "A broker that is elected without the folder of its replica does not create the folder."},
+    {unsynced_topic_stays_eligible, "unsynced-topic-stays-eligible", "The list of a crashed broker's unsynced topics omits a topic."},
+    {crashed_replica_not_compared, "crashed-replica-not-compared", "A replica that stays eligible after a crash is elected without the reports of the running logs."},
 });
 
 // Name by name, so that the enumeration and the table cannot drift apart.

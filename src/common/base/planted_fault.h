@@ -228,6 +228,8 @@ enum class Fault : uint8_t {
   timeout_without_last_leader,
   silent_broker_elected,
   elected_folder_not_created,
+  unsynced_topic_stays_eligible,
+  crashed_replica_not_compared,
   count_,
 };
 
