@@ -61,8 +61,8 @@ PartitionFilter has_in_isr_or_elr(NodeId broker) {
 // `change` lacks only its next_slice. `first` goes before the records of the partitions.
 ControllerResult begin_sweep(const Context& context, SlicedChange change, MetadataRecords first, PartitionSweep sweep,
                              BrokerGoing going, Finish finish) {
-  change.next_slice = [first = std::move(first), sweep = std::move(sweep), going, finish = std::move(finish)](
-                          const Context& now, ControllerResult& result) mutable {
+  change.next_slice = [first = std::move(first), sweep = std::move(sweep), going = std::move(going),
+                       finish = std::move(finish)](const Context& now, ControllerResult& result) mutable {
     const std::vector<PartitionKey> keys = sweep.next(now);
     result.records = std::exchange(first, {});
     result.records.reserve(result.records.size() + keys.size() + 1);
@@ -143,12 +143,16 @@ ControllerResult begin_elections(const Context& context, const std::vector<Parti
   return begin_sweep(context, {}, {}, std::move(sweep), {}, nullptr);
 }
 
-ControllerResult begin_restart(const Context& context, NodeId broker, bool is_clean, bool can_report, Finish finish) {
+ControllerResult begin_restart(const Context& context, NodeId broker, const Restart& restart, Finish finish) {
   context.unclean_recovery->on_restart(broker);
   SlicedChange change{.kind = ChangeKind::departure, .broker = broker};
-  if (!is_clean && (context.elr_enabled() || can_report)) {
+  const bool is_clean = restart.is_clean;
+  if (!is_clean && (context.elr_enabled() || restart.can_report)) {
+    BrokerGoing going{.unclean_shutdown = broker};
+    if (restart.unsynced_topics && restart.can_report)
+      going.unsynced_topics = std::make_shared<std::set<TopicId>>(std::from_range, *restart.unsynced_topics);
     return begin_sweep(context, std::move(change), {}, sweep_of_broker(broker, has_in_isr_or_elr(broker)),
-                       {.unclean_shutdown = broker}, std::move(finish));
+                       std::move(going), std::move(finish));
   }
   // A partition without a leader has taken no records since the clean shutdown, so the broker may lead it as before.
   // The ELR says the same of the last member of an ISR, but it does not count while other fenced brokers are in the

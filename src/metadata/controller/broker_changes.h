@@ -32,8 +32,16 @@ ControllerResult begin_controlled_shutdown(const Context& context, Heartbeats& h
 ControllerResult begin_elections(const Context& context, const image::BrokerRegistration& broker);
 // The same for these partitions, whose logs are due to be compared.
 ControllerResult begin_elections(const Context& context, const std::vector<image::PartitionKey>& partitions);
-// A new incarnation takes over from the old one. `can_report`: it reports its logs (unclean_recovery.h).
-ControllerResult begin_restart(const Context& context, NodeId broker, bool is_clean, bool can_report, Finish finish);
+
+struct Restart {
+  bool is_clean = false;
+  bool can_report = false;  // The new incarnation reports its logs (unclean_recovery.h).
+  // Set if the old incarnation has synced each offset that it reported, except in these topics.
+  std::optional<std::vector<TopicId>> unsynced_topics;
+};
+
+// A new incarnation takes over from the old one.
+ControllerResult begin_restart(const Context& context, NodeId broker, const Restart& restart, Finish finish);
 ControllerResult begin_unregistration(const Context& context, NodeId broker, Finish finish);
 // `failed` are directories of the registration.
 ControllerResult begin_directory_failure(const Context& context, const image::BrokerRegistration& broker,

@@ -20,6 +20,7 @@
 #include "protocol/wire/messages/unregister_broker_response.h"
 #include "protocol/wire/messages/unregister_controller_request.h"
 #include "protocol/wire/messages/unregister_controller_response.h"
+#include "protocol/wire/synced_run.h"
 
 namespace castellan::controller {
 
@@ -168,6 +169,7 @@ void append_registration(const Context& context, Heartbeats& heartbeats, const w
   } else {
     record.broker_epoch = planted(Fault::broker_epoch_reused) && existing != nullptr ? existing->epoch.value : context.next_offset.value;
     if (existing != nullptr) heartbeats.end_session(id, existing->epoch);
+    heartbeats.expect(id, context.now.monotonic);
   }
   wire::BrokerRegistrationResponse response;
   response.broker_epoch = record.broker_epoch;
@@ -227,7 +229,10 @@ ControllerResult register_broker(const Context& context, Heartbeats& heartbeats,
   const int64_t previous = existing != nullptr ? existing->epoch.value : -2;
   const bool clean = (version >= 3 && previous == request.previous_broker_epoch) || planted(Fault::lost_power_in_sync);
   const auto reports = wire::decode_log_reports(request.unknown_tagged_fields);
-  return begin_restart(context, id, clean, reports && reports->has_value(), [&heartbeats, request](const Context& now, ControllerResult& last) {
+  Restart restart{.is_clean = clean, .can_report = reports && reports->has_value()};
+  if (auto run = wire::decode_synced_run(request.unknown_tagged_fields); run && existing != nullptr && run->broker_epoch == previous)
+    restart.unsynced_topics = std::move(run->unsynced_topics);
+  return begin_restart(context, id, restart, [&heartbeats, request](const Context& now, ControllerResult& last) {
     // Of all that was checked, only the owner of a directory can change between two slices.
     const auto checked = now.metadata_version().directory_assignment_supported() ? check_directories(now, request) : Result<void>();
     if (checked) return append_registration(now, heartbeats, request, last);

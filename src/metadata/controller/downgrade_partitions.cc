@@ -62,6 +62,8 @@ void append_elr_removal(const image::Topic& topic, int32_t index, const image::P
     // The last known leader has crashed, so the logs must still be compared.
     if (partition.elr().empty())
       record.leader_recovery_state = static_cast<int8_t>(image::LeaderRecoveryState::RECOVERING);
+    // Without the feature, RECOVERING requests a comparison only for a single member.
+    else if (partition.recovery() == image::LeaderRecoveryState::RECOVERING) record.isr->resize(1);
   }
   record.eligible_leader_replicas.emplace();
   record.last_known_elr.emplace();

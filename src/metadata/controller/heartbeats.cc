@@ -10,9 +10,11 @@ namespace castellan::controller {
 void Heartbeats::claim(const image::Cluster& cluster, MonotonicTime now) {
   brokers_.clear();
   contacts_.clear();
+  expected_until_.clear();
   unregistered_.clear();
   for (const auto& [id, broker] : cluster.brokers) {
-    if (!broker.fenced) touch_session(id, broker.epoch, now);
+    if (broker.fenced) expect(id, now);
+    else touch_session(id, broker.epoch, now);
   }
 }
 
@@ -25,6 +27,7 @@ void Heartbeats::rolled_back(const image::Cluster& cluster, MonotonicTime now) {
 
 void Heartbeats::stood_still(Duration time, MonotonicTime now) {
   for (auto& [whose, contact] : contacts_) contact = std::min(contact + time, now);
+  for (auto& [id, until] : expected_until_) until = std::min(until + time, now + session_timeout_);
 }
 
 bool Heartbeats::has_session(NodeId id, BrokerEpoch epoch, MonotonicTime now) const {
@@ -70,6 +73,11 @@ Heartbeats::Presence Heartbeats::presence(const Registration& broker) const {
   return kept == nullptr ? Presence::silent : kept->presence;
 }
 
+bool Heartbeats::is_expected(NodeId id, MonotonicTime now) const {
+  const auto found = expected_until_.find(id);
+  return found != expected_until_.end() && now <= found->second;
+}
+
 BrokerControlState Heartbeats::state(const Registration& broker) const {
   if (broker.fenced) return BrokerControlState::FENCED;
   const Broker* kept = known(broker);
@@ -99,6 +107,7 @@ void Heartbeats::has_read(const Registration& broker, Offset metadata_offset) {
   Broker& kept = know(broker);
   kept.metadata_offset = metadata_offset;
   kept.presence = Presence::sends_heartbeats;
+  expected_until_.erase(broker.id);
   if (broker.fenced) kept.shutdown_offset.reset();
 }
 

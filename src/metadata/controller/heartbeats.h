@@ -76,6 +76,10 @@ class Heartbeats {
   };
   Presence presence(const Registration& broker) const;
   void note_restart(const Registration& broker) { know(broker).presence = Presence::restarted; }
+  // A broker without a session may run for one session timeout after its registration, or after a failover that found it fenced.
+  void expect(NodeId id, MonotonicTime now) { expected_until_[id] = now + session_timeout_; }
+  // Returns whether its first heartbeat may still come.
+  bool is_expected(NodeId id, MonotonicTime now) const;
 
   // --- states
   BrokerControlState state(const Registration& broker) const;
@@ -114,6 +118,7 @@ class Heartbeats {
   Duration session_timeout_;
   std::map<NodeId, Broker> brokers_;
   std::map<Whose, MonotonicTime> contacts_;
+  std::map<NodeId, MonotonicTime> expected_until_;
   std::map<NodeId, IncarnationId> unregistered_;
 };
 

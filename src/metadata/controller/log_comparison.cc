@@ -20,9 +20,10 @@ class LogComparison {
 
   enum class Ranked : uint8_t { all, electable };
 
-  LogComparison(const Comparison& input, Ranked ranked) : input_(input) {
+  // `last_leader` has had every committed record. A member of the ELR can take that place.
+  LogComparison(const Comparison& input, NodeId last_leader, Ranked ranked) : input_(input) {
     for (const Candidate& candidate : input.candidates) {
-      if (candidate.id == input.last_leader) last_leader_ = &candidate;
+      if (candidate.id == last_leader) last_leader_ = &candidate;
       if (ranked == Ranked::electable && !candidate.is_electable) continue;
       if (candidate.state == reported) highest_epoch_ = std::max(highest_epoch_, candidate.log.end.last_epoch);
       if (is_emptied_in_previous_epoch(candidate)) highest_epoch_ = std::max(highest_epoch_, input.leader_epoch - 1);
@@ -35,7 +36,64 @@ class LogComparison {
     return input_.mode == RecoveryMode::safe ? decide_safely() : decide_uncleanly();
   }
 
+  // Returns the running member of the ELR with the best log. A log that lacks committed records is a prefix of a
+  // complete one, so this member is complete if any of them is.
+  const Candidate* find_best_member() const {
+    return best_of([](const Candidate& each) {
+      return each.is_in_unverified_elr && is_running_log(each) && !each.log.history.is_incomplete;
+    });
+  }
+
+  // The member's log is complete unless its disk has lied, or is an old copy. A running log that extends it shows what
+  // it would lack then, and is as safe to elect otherwise.
+  Verdict decide_among_running() const {
+    const auto extends_member = [this](const Candidate& each) { return is_running_log(each) && extends_last(each); };
+    const auto keeps_committed = [&](const Candidate& each) {
+      return extends_member(each) && std::ranges::all_of(input_.candidates, [&](const Candidate& other) {
+               return !extends_member(other) || is_proven_to_cover(each, other.log.committed());
+             });
+    };
+    const auto find_best = [&](auto is_available) {
+      const Candidate* best =
+          best_of([&](const Candidate& each) { return is_available(each) && keeps_committed(each); });
+      return best ? best : best_of([&](const Candidate& each) { return is_available(each) && extends_member(each); });
+    };
+    const Candidate* electable = find_best([](const Candidate& each) { return each.is_electable; });
+    if (!electable) return {Action::wait, last_leader_->id};
+    if (const Candidate* late = first({pending}); late && may_wait(timeouts_for_pending_report))
+      return {Action::wait_until_timeout, late->id};
+    const Candidate* best = find_best([](const Candidate& /*each*/) { return true; });
+    for (const Candidate& each : input_.candidates) {
+      const bool is_due = each.is_expected || each.is_restarting || (&each == best && best != electable);
+      if (is_due && may_wait(1)) return {Action::wait_until_timeout, each.id};
+    }
+    const auto lacks_committed = [&](const Candidate& each) {
+      return each.is_in_unverified_elr && each.state == reported &&
+             each.log.end.offset < electable->log.history.high_watermark;
+    };
+    return {Action::elect, electable->id, true, std::ranges::any_of(input_.candidates, lacks_committed)};
+  }
+
  private:
+  static bool is_running_log(const Candidate& candidate) { return candidate.state == reported && !candidate.is_down; }
+
+  bool may_wait(int timeouts) const {
+    if (input_.mode == RecoveryMode::safe) return input_.waited < input_.timeout * timeouts;
+    return input_.mode == RecoveryMode::unclean &&
+           input_.waited < std::min<Duration>(input_.timeout, unclean_election_wait);
+  }
+
+  bool extends_last(const Candidate& candidate) const {
+    if (&candidate == last_leader_) return true;
+    const ReportedLog& last = last_leader_->log;
+    // If all its records are deleted, a higher end offset may belong to an abandoned history.
+    const auto& epochs = last.history.earlier_epochs;
+    if (last.end.last_epoch < 0 && last.end.offset > 0 &&
+        (epochs.empty() || candidate.log.end.last_epoch < epochs.back().epoch))
+      return false;
+    return is_proven_to_cover(candidate, last.whole()) && !differs_from_last_leader(candidate);
+  }
+
   // The last leader had every committed record. Without its log, any other replica may have the only copy.
   Verdict decide_safely() const {
     if (last_leader_ && last_leader_->state != reported && last_leader_->state != replaced)
@@ -76,7 +134,7 @@ class LogComparison {
     if (const Candidate* late = first({pending})) return {Action::wait_until_timeout, late->id};
     if (best->state == silent) return {Action::elect, best->id};  // as Apache Kafka does
     if (const Candidate* away = first_that_may_return()) return {Action::wait_until_timeout, away->id};
-    const LogComparison of_all(input_, Ranked::all);
+    const LogComparison of_all(input_, input_.last_leader, Ranked::all);
     const Candidate* best_of_all = of_all.best_of([](const Candidate& each) { return !each.is_unregistered; });
     if (!best_of_all->is_electable) return {Action::wait_until_timeout, best_of_all->id};
     return {Action::elect, best->id};
@@ -192,9 +250,23 @@ class LogComparison {
 }  // namespace
 
 Verdict compare_logs(const Comparison& comparison) {
-  // An unclean election does not wait long for a fenced log, so that log must not reorder those that can win.
   using enum LogComparison::Ranked;
-  return LogComparison(comparison, comparison.mode == RecoveryMode::safe ? all : electable).decide();
+  const auto& candidates = comparison.candidates;
+  if (const auto member = std::ranges::find_if(candidates, &Candidate::is_in_unverified_elr);
+      member != candidates.end()) {
+    // A broker that cannot report leaves the ELR when it crashes.
+    for (const Candidate& each : candidates) {
+      if (each.is_in_unverified_elr && each.state == Candidate::State::silent && each.is_electable)
+        return {Verdict::Action::elect, each.id, true};
+    }
+    const Candidate* best = LogComparison(comparison, no_node, all).find_best_member();
+    const Verdict verdict = best ? LogComparison(comparison, best->id, all).decide_among_running()
+                                 : Verdict{Verdict::Action::wait, member->id};
+    if (verdict.action != Verdict::Action::wait || comparison.mode == RecoveryMode::safe) return verdict;
+  }
+  // An unclean election does not wait long for a fenced log, so that log must not reorder those that can win.
+  return LogComparison(comparison, comparison.last_leader, comparison.mode == RecoveryMode::safe ? all : electable)
+      .decide();
 }
 
 }  // namespace castellan::controller

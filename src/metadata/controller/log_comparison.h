@@ -3,6 +3,7 @@
 
 // Chooses the leader of a partition of which no available replica is known to be complete, by comparing the replicas'
 // logs: the unclean recovery of KIP-966. doc/internals/protocols/unclean-recovery.md has the rules as a table.
+// It also chooses if the ELR is unverified (partition_change.h). Only the logs of running brokers count then.
 //
 //   const Verdict verdict = compare_logs({.candidates = ..., .last_leader = NodeId{3}, .waited = 2s, .timeout = 30s});
 //   if (verdict.action == Verdict::Action::elect) ...verdict.broker leads...
@@ -36,6 +37,9 @@ struct Candidate {
   bool is_electable = false;     // its broker is unfenced, and can serve the replica
   bool is_unregistered = false;  // an operator has taken its broker out of the cluster
   bool is_restarting = false;    // another process of its broker has tried to register, so the report may be outdated
+  bool is_in_unverified_elr = false;
+  bool is_down = false;      // its broker has no session
+  bool is_expected = false;  // it is absent, but a heartbeat or the assignment of its directory is due
 };
 
 enum class RecoveryMode : uint8_t {
@@ -62,7 +66,9 @@ struct Verdict {
   };
 
   Action action = Action::wait;
-  NodeId broker = no_node;  // the new leader, or one of the replicas to wait for
+  NodeId broker = no_node;   // the new leader, or one of the replicas to wait for
+  bool is_clean = false;     // The new leader has the whole log of a member of the ELR.
+  bool refutes_elr = false;  // Its high watermark shows that a member lacks committed records.
 
   friend bool operator==(const Verdict&, const Verdict&) = default;
 };

@@ -34,6 +34,15 @@ Candidate damaged(Candidate candidate) {
   candidate.is_damaged = true;
   return candidate;
 }
+Candidate member(Candidate candidate) {
+  candidate.is_in_unverified_elr = true;
+  return candidate;
+}
+Candidate down(Candidate candidate) {
+  candidate.is_down = true;
+  return fenced(candidate);
+}
+const Candidate starting{.state = State::absent, .is_expected = true};
 const Candidate empty = log(-1, 0);
 const Candidate absent{.state = State::absent};
 const Candidate unregistered{.state = State::absent, .is_unregistered = true};
@@ -42,6 +51,7 @@ const Candidate silent{.state = State::silent, .is_electable = true};
 const Candidate replaced{.state = State::replaced, .is_electable = true};
 
 Verdict elect(int32_t id) { return {Verdict::Action::elect, NodeId{id}}; }
+Verdict clean(int32_t id) { return {Verdict::Action::elect, NodeId{id}, true}; }
 Verdict wait(int32_t id) { return {Verdict::Action::wait, NodeId{id}}; }
 Verdict manual(int32_t id) { return {Verdict::Action::wait_for_operator, NodeId{id}}; }
 Verdict timed(int32_t id) { return {Verdict::Action::wait_until_timeout, NodeId{id}}; }
@@ -152,6 +162,28 @@ const Case cases[] = {
   {"a fenced log outdates no other",     forced, {fenced(emptied(9, 100)), emptied(4, 100), log(4, 90)}, 1, 0, elect(2)},
   {"and promotes no stale copy",         forced, {fenced(log(9, 95)), log(-1, 50), log(4, 90)}, 1, 0, elect(3)},
   {"or a new disk",                      forced, {replaced, absent},                        2, 0, elect(1)},
+
+  {"a member needs nobody who is down",  safe,    {member(log(4, 90)), absent, absent},     3, 0, clean(1)},
+  {"not even one that has reported",     safe,    {member(log(4, 90)), down(log(4, 99))},   2, 0, clean(1)},
+  {"but no other log replaces it",       safe,    {down(member(log(4, 90))), log(4, 99)},   1, forever, wait(1)},
+  {"nor a member with a known loss",     safe,    {member(incomplete(log(4, 90))), log(4, 99)}, 1, forever, wait(1)},
+  {"an equal log leaves it the leader",  safe,    {log(4, 90), member(log(4, 90))},         2, 0, clean(2)},
+  {"a log that extends it wins",         safe,    {log(4, 99), member(log(4, 90))},         2, 0, clean(1)},
+  {"one that contradicts it loses",      safe,    {log(5, 99, 80), member(log(4, 90))},     2, 0, clean(2)},
+  {"the longer member decides that",     safe,    {log(5, 99, 80, {{4, 0}}), member(log(4, 80)), member(log(4, 90))},
+                                                                                            2, 0, clean(3)},
+  {"or a high watermark",                safe,    {log(5, 99, 80, {{4, 0}}), member(log(4, 80)), committed(90, log(4, 90))},
+                                                                                            2, 0, clean(3)},
+  {"an emptied member beats an old log", safe,    {log(4, 120), member(emptied(6, 100))},   2, 0, clean(2)},
+  {"a running broker is awaited",        safe,    {pending, member(log(4, 90))},            2, 299, timed(1)},
+  {"for ten timeouts",                   safe,    {pending, member(log(4, 90))},            2, 300, clean(2)},
+  {"a starting one too",                 safe,    {starting, member(log(4, 90))},           2, 29, timed(1)},
+  {"and a better log that is fenced",    safe,    {fenced(log(4, 99)), member(log(4, 90))}, 2, 29, timed(1)},
+  {"both for one timeout",               safe,    {fenced(log(4, 99)), member(log(4, 90)), starting}, 2, 30, clean(2)},
+  {"a silent member has not crashed",    safe,    {pending, member(silent)},                1, 0, clean(2)},
+  {"a member makes an election clean",   unclean, {pending, member(log(4, 90))},            2, 5, clean(2)},
+  {"also a forced one",                  forced,  {pending, member(log(4, 90))},            2, 0, clean(2)},
+  {"but only if it runs",                forced,  {log(4, 80), member(absent)},             2, 0, elect(1)},
 };
 // clang-format on
 
@@ -167,6 +199,7 @@ TEST(LogComparison, follows_its_table) {
     const Verdict verdict = compare_logs(comparison);
     EXPECT_EQ(verdict.action, each.expected.action) << each.name;
     EXPECT_EQ(verdict.broker.value, each.expected.broker.value) << each.name;
+    EXPECT_EQ(verdict.is_clean, each.expected.is_clean) << each.name;
   }
 }
 

@@ -41,6 +41,7 @@ class Change {
   std::optional<MetadataRecord> make() {
     complete_reassignment();
     if (rules_.elr_enabled) work_out_elr();
+    is_elr_unverified_ = has_unverified_elr(now_) || (has(elr_, target_.crashed_in_synced_run) && now_.replicas.size() > 1);
     elect();
     const bool lost_a_replica = !has_all(target_.replicas, now_.replicas);
     if (lost_a_replica) bump_leader_epoch();
@@ -49,6 +50,7 @@ class Change {
     const bool isr_shrank = record_.isr && std::ranges::any_of(now_.isr, [&](NodeId node) { return std::ranges::find(*record_.isr, node.value) == record_.isr->end(); });
     if (rules_.version.leader_epoch_bump_on_isr_shrink() && isr_shrank) bump_leader_epoch();
     record_last_known_leader();
+    record_unverified_elr();
     record_assignment();
     if (target_.recovery != now_.recovery) record_.leader_recovery_state = static_cast<int8_t>(target_.recovery);
     if (is_empty()) return std::nullopt;
@@ -86,7 +88,8 @@ class Change {
 
   bool can_lead(NodeId node) const {
     if (has_no_complete_replica(now_) && target_.isr == now_.isr) return false;
-    return (has(target_.isr, node) || (target_.isr.empty() && has(elr_, node))) && rules_.acceptable_leader(node);
+    const bool elr_counts = target_.isr.empty() && (!is_elr_unverified_ || planted(Fault::crashed_replica_not_compared));
+    return (has(target_.isr, node) || (elr_counts && has(elr_, node))) && rules_.acceptable_leader(node);
   }
 
   struct Elected {
@@ -100,16 +103,19 @@ class Change {
     for (NodeId node : target_.replicas) {
       if (can_lead(node)) return {node, false};
     }
-    return {target_.recovered_leader, target_.recovered_leader != no_node && !has(target_.isr, target_.recovered_leader)};
+    const NodeId recovered = target_.recovered_leader;
+    return {recovered, recovered != no_node && !has(target_.isr, recovered) && !target_.is_recovery_clean};
   }
 
   void elect() {
     const Elected elected = choose();
     if (elected.leader == now_.leader) return;
-    if (has(elr_, elected.leader)) {  // clean: it has everything that was acknowledged
+    if (has(elr_, elected.leader) || target_.is_recovery_clean) {  // clean: it has everything that was acknowledged
       target_.isr = {elected.leader};
       std::erase(elr_, elected.leader);
+      if (rules_.min_isr <= 1) elr_.clear();  // It commits records alone.
     }
+    if (target_.is_recovery_clean) target_.recovery = image::LeaderRecoveryState::RECOVERED;
     record_.leader = elected.leader.value;
     if (elected.unclean) {
       record_.isr.emplace({elected.leader.value});
@@ -131,6 +137,18 @@ class Change {
     if (!rules_.elr_enabled) return;
     if (record_.leader == no_node.value && now_.last_known_elr.empty()) record_.last_known_elr.emplace({now_.leader.value});
     else if ((record_.leader >= 0 || target_.forgets_last_leader) && !now_.last_known_elr.empty()) record_.last_known_elr.emplace();
+  }
+
+  // Keeps the mark of has_unverified_elr in the form that fits the new leader.
+  void record_unverified_elr() {
+    if (!is_elr_unverified_) return;
+    const NodeId leader = record_.leader == no_leader_change ? now_.leader : NodeId{record_.leader};
+    if (leader == no_node) {
+      if (!elr_.empty()) target_.recovery = image::LeaderRecoveryState::RECOVERING;
+      return;
+    }
+    const NodeIds mark = elr_.empty() ? NodeIds{} : NodeIds{leader};
+    record_.last_known_elr = mark == now_.last_known_elr ? std::nullopt : std::optional(plain(mark));
   }
 
   DirectoryId directory_at(size_t position) const { return now_.directories.empty() ? directory_migrating : now_.directories[position]; }
@@ -167,15 +185,22 @@ class Change {
   PartitionTarget target_;
   const PartitionRules& rules_;
   NodeIds elr_;
+  bool is_elr_unverified_ = false;
   wire::PartitionChangeRecord record_;
 };
 
 }  // namespace
 
 bool has_no_complete_replica(const PartitionState& partition) {
-  if (partition.leader != no_node) return false;
-  if (partition.isr.empty()) return partition.elr.empty();
-  return partition.isr.size() == 1 && partition.recovery == image::LeaderRecoveryState::RECOVERING;
+  if (partition.leader != no_node || !partition.elr.empty()) return false;
+  return partition.isr.empty() || (partition.isr.size() == 1 && partition.recovery == image::LeaderRecoveryState::RECOVERING);
+}
+
+bool has_unverified_elr(const PartitionState& partition) {
+  // An only replica has nothing to be compared with.
+  if (partition.elr.empty() || partition.replicas.size() < 2) return false;
+  if (partition.leader != no_node) return !partition.last_known_elr.empty();
+  return partition.recovery == image::LeaderRecoveryState::RECOVERING;
 }
 
 std::optional<MetadataRecord> change_partition(const PartitionKey& key, const PartitionState& now, PartitionTarget target, const PartitionRules& rules) {

@@ -9,6 +9,8 @@
 //  - a leader is acceptable (alive, its directory online) and in the ISR; or, with an empty ISR, in the ELR; or it has
 //    won a comparison of the logs (unclean_recovery.h);
 //  - below min.insync.replicas, who leaves the ISR stays eligible (ELR) until a clean ISR is back;
+//  - a member of the ELR that has crashed in a synced run stays in it. The ELR is then marked as unverified, and the
+//    running logs are compared before an election from it;
 //  - without ELR the last member of the ISR stays in it, and the partition has no leader until it comes back. If it
 //    comes back after a crash, the partition is marked as recovering, and the logs are compared.
 //
@@ -47,8 +49,10 @@ struct PartitionTarget {
   std::map<NodeId, DirectoryId> directories;  // that change; a new replica without one gets rules.default_directory
   image::LeaderRecoveryState recovery;
   NodeIds unclean_shutdown;                   // no longer eligible: what they had may be lost
+  NodeId crashed_in_synced_run = no_node;     // stays eligible, and makes the ELR unverified
   Election election = Election::ONLINE;
   NodeId recovered_leader = no_node;          // leads if no member of the ISR or ELR can
+  bool is_recovery_clean = false;             // its log covers that of a member of the ELR
   bool forgets_last_leader = false;
 };
 
@@ -63,6 +67,10 @@ struct PartitionRules {
 
 // The partition has no leader, and each replica may lack committed records.
 bool has_no_complete_replica(const PartitionState& partition);
+// Returns whether a member of the ELR may have crashed since it left the ISR. It is complete unless its disk has lied.
+// Without a leader, the state RECOVERING records that. A leader would end that state, so it is listed in LastKnownElr
+// instead. Other controllers read both as true statements.
+bool has_unverified_elr(const PartitionState& partition);
 
 std::optional<MetadataRecord> change_partition(const PartitionKey& key, const PartitionState& now, PartitionTarget target, const PartitionRules& rules);
 

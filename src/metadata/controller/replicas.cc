@@ -27,6 +27,12 @@ bool is_acceptable_leader(const Context& context, const PartitionState& partitio
   return true;
 }
 
+// Without ELR nothing records that a crashed replica is complete. A synced run does not restore an earlier loss.
+bool stays_eligible(const BrokerGoing& going, TopicId topic, const PartitionState& partition, const PartitionRules& rules) {
+  if (!going.unsynced_topics || !rules.elr_enabled || has_no_complete_replica(partition)) return false;
+  return !going.unsynced_topics->contains(topic) || planted(Fault::unsynced_topic_stays_eligible);
+}
+
 }  // namespace
 
 DirectoryId default_directory(const Context& context, NodeId id) {
@@ -59,7 +65,8 @@ void append_leader_and_isr_changes(const Context& context, std::span<const Parti
     }
     topic->partition(key.partition)->copy_to(now);
     PartitionTarget target(now);
-    if (going.unclean_shutdown != no_node) target.unclean_shutdown = {going.unclean_shutdown};
+    if (stays_eligible(going, key.topic, now, rules)) target.crashed_in_synced_run = going.unclean_shutdown;
+    else if (going.unclean_shutdown != no_node) target.unclean_shutdown = {going.unclean_shutdown};
     std::erase_if(target.isr, [&](NodeId id) { return id == going.removed || id == going.unclean_shutdown; });
     // Without ELR the last member stays in the ISR. This records that it may have lost records.
     if (going.unclean_shutdown != no_node && target.isr.empty() && !rules.elr_enabled) target.recovery = image::LeaderRecoveryState::RECOVERING;

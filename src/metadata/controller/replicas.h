@@ -5,6 +5,8 @@
 
 #pragma once
 
+#include <memory>
+#include <set>
 #include <span>
 
 #include "metadata/controller/partition_change.h"
@@ -15,6 +17,8 @@ struct BrokerGoing {
   NodeId removed = no_node;           // leaves ISRs, leads nothing
   NodeId added = no_node;             // counts as active although it is still marked fenced
   NodeId unclean_shutdown = no_node;  // leaves ISRs and ELRs: its disk may lack what it had acknowledged
+  // Set if that broker has synced its previous run. Its replicas of all other topics then stay eligible.
+  std::shared_ptr<const std::set<TopicId>> unsynced_topics;
 };
 
 // The rules for changing one partition, as things stand.

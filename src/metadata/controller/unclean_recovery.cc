@@ -106,25 +106,26 @@ Candidate UncleanRecovery::candidate(const Context& context, const Leaderless& k
   if (!broker) return {.id = id, .state = absent, .is_unregistered = true};
   if (can_report_.contains(id) && !can_report(id))
     return {.id = id, .state = image::contains(known.replaced, id) ? replaced : silent};
+  const bool has_session = context.heartbeats->has_session(id, broker->epoch, context.now.monotonic);
   const auto found = known.reports.find(id);
   if (found == known.reports.end() || found->second.broker_epoch != broker->epoch ||
-      found->second.log.leader_epoch != partition.leader_epoch.value) {
-    const bool has_session = context.heartbeats->has_session(id, broker->epoch, context.now.monotonic);
+      found->second.log.leader_epoch != partition.leader_epoch.value)
     return {.id = id, .state = has_session ? pending : absent};
-  }
   const wire::LogReport& log = found->second.log;
   if (log.condition == wire::LogCondition::replaced) return {.id = id, .state = replaced};
+  if (log.condition == wire::LogCondition::offline) return {.id = id, .state = absent};
   // Without an online directory, the broker is about to assign the replica to one, or to report that this has failed.
-  if (log.condition == wire::LogCondition::offline || !broker->has_online_directory(assigned_directory(partition, id)))
-    return {.id = id, .state = absent};
+  if (!broker->has_online_directory(assigned_directory(partition, id)))
+    return {.id = id, .state = absent, .is_expected = has_session};
   return {.id = id,
           .state = reported,
           .log = {log.end, log.history},
           .is_damaged = log.condition == wire::LogCondition::damaged};
 }
 
-NodeId UncleanRecovery::choose_leader(const Context& context, const image::Topic& topic, const PartitionKey& key,
-                                      const PartitionState& partition, const PartitionRules& rules, RecoveryMode mode) {
+Verdict UncleanRecovery::choose_leader(const Context& context, const image::Topic& topic, const PartitionKey& key,
+                                       const PartitionState& partition, const PartitionRules& rules,
+                                       RecoveryMode mode) {
   Leaderless& known = partitions_[key];
   Comparison comparison{.last_leader = last_leader_of(partition),
                         .leader_epoch = partition.leader_epoch.value,
@@ -136,12 +137,15 @@ NodeId UncleanRecovery::choose_leader(const Context& context, const image::Topic
     added.is_electable = can_be_elected(added, partition, rules, mode);
     const image::BrokerRegistration* broker = context.image.cluster.broker(id);
     added.is_restarting = broker && context.heartbeats->presence(*broker) == Heartbeats::Presence::restarted;
+    added.is_in_unverified_elr = has_unverified_elr(partition) && image::contains(partition.elr, id);
+    added.is_down = !broker || !context.heartbeats->has_session(id, broker->epoch, context.now.monotonic);
+    added.is_expected |= broker && context.heartbeats->is_expected(id, context.now.monotonic);
   }
   const Verdict verdict = compare_logs(comparison);
   if (std::exchange(known.verdict, verdict) != verdict) note(topic.name, key.partition, comparison, verdict);
   known.is_due = verdict.action == Verdict::Action::wait_until_timeout;
   if (!known.is_due) known.waited = {};
-  return verdict.action == Verdict::Action::elect ? verdict.broker : no_node;
+  return verdict;
 }
 
 void UncleanRecovery::note(std::string_view topic, int32_t index, const Comparison& comparison,
@@ -156,14 +160,20 @@ void UncleanRecovery::note(std::string_view topic, int32_t index, const Comparis
     ++omitted_notes_;
     return;
   }
-  std::string text = fmt::format("Unclean recovery of {}-{} {}{}", topic, index, verdict_text(verdict),
-                                 elects_empty ? ", which has no records" : "");
+  const bool is_clean =
+      elects ? verdict.is_clean : std::ranges::any_of(comparison.candidates, &Candidate::is_in_unverified_elr);
+  std::string text = fmt::format("{} of {}-{} {}{}", is_clean ? "Comparison of the logs" : "Unclean recovery", topic,
+                                 index, verdict_text(verdict), elects_empty ? ", which has no records" : "");
   const char* separator = ":";
   for (const Candidate& each : comparison.candidates) {
     text += fmt::format("{} replica {} {}{}", std::exchange(separator, ";"), each.id, candidate_text(each),
                         each.is_restarting ? ", and its broker is restarting" : "");
   }
-  if (verdict.action == Verdict::Action::wait || verdict.action == Verdict::Action::wait_for_operator) {
+  if (verdict.refutes_elr)
+    text += ". A member of the ELR lacks committed records. Check that its disk keeps what it has synced";
+  // A member of the ELR that runs is about to report, or to be unfenced.
+  const bool is_brief = is_clean && !chosen->is_down;
+  if ((verdict.action == Verdict::Action::wait && !is_brief) || verdict.action == Verdict::Action::wait_for_operator) {
     text += fmt::format(
         ". To continue without the records that only broker {} has, run kafka-leader-election.sh "
         "--election-type unclean --topic {} --partition {}",
@@ -195,7 +205,7 @@ std::vector<PartitionKey> UncleanRecovery::tick(const Image& image) {
 
 void UncleanRecovery::explain(ControllerResult& result) {
   if (const size_t omitted = std::exchange(omitted_notes_, 0); omitted > 0)
-    notes_.push_back(fmt::format("Unclean recovery has decided on {} more partition(s)", omitted));
+    notes_.push_back(fmt::format("Comparison of the logs has decided on {} more partition(s)", omitted));
   std::ranges::move(std::exchange(notes_, {}), std::back_inserter(result.notes));
   result.empty_elections = std::exchange(empty_elections_, 0);
 }
@@ -213,10 +223,14 @@ std::optional<MetadataRecord> change_or_recover_partition(const Context& context
   const RecoveryMode mode = is_forced                                       ? RecoveryMode::forced
                             : unclean_election_enabled(context, topic.name) ? RecoveryMode::unclean
                                                                             : RecoveryMode::safe;
-  if (mode == RecoveryMode::safe && !has_no_complete_replica(leaderless)) return record;
+  if (mode == RecoveryMode::safe && !has_no_complete_replica(leaderless) && !has_unverified_elr(leaderless))
+    return record;
+  const Verdict verdict = context.unclean_recovery->choose_leader(context, topic, key, leaderless, rules, mode);
+  if (verdict.action != Verdict::Action::elect) return record;
   PartitionTarget recovered = target;
-  recovered.recovered_leader = context.unclean_recovery->choose_leader(context, topic, key, leaderless, rules, mode);
-  if (recovered.recovered_leader == no_node) return record;
+  recovered.recovered_leader = verdict.broker;
+  recovered.is_recovery_clean = verdict.is_clean;
+  if (verdict.refutes_elr) recovered.unclean_shutdown = leaderless.elr;
   // No controller of Apache Kafka withdraws a resignation. So this tells the broker to create an empty log.
   if (assigned_directory(leaderless, recovered.recovered_leader) == directory_lost) {
     recovered.directories[recovered.recovered_leader] = directory_unassigned;

@@ -5,7 +5,7 @@
 // (doc/internals/protocols/unclean-recovery.md). log_comparison.h decides.
 //
 //   recovery.on_heartbeat(image, broker, reports);
-//   const NodeId leader = recovery.choose_leader(context, topic, key, partition, rules, RecoveryMode::safe);
+//   const Verdict verdict = recovery.choose_leader(context, topic, key, partition, rules, RecoveryMode::safe);
 //   for (const PartitionKey& key : recovery.tick(image)) ...choose again...    // every check_interval
 //
 // Nothing of this is in the metadata log. A new controller starts empty, and the brokers report again. A report counts
@@ -40,9 +40,9 @@ class UncleanRecovery {
   // previous one. That is all that the controller learns of the disk of a broker that cannot report.
   void on_assignment(const PartitionKey& key, NodeId broker, bool is_replaced);
 
-  // `partition` has no leader, and no member of its ISR or ELR can lead. Returns no_node if it must wait.
-  NodeId choose_leader(const Context& context, const image::Topic& topic, const PartitionKey& key,
-                       const PartitionState& partition, const PartitionRules& rules, RecoveryMode mode);
+  // `partition` has no leader, and no member of its ISR or ELR can lead without a comparison.
+  Verdict choose_leader(const Context& context, const image::Topic& topic, const PartitionKey& key,
+                        const PartitionState& partition, const PartitionRules& rules, RecoveryMode mode);
   // A broker that sends heartbeats has not reported this leaderless partition yet.
   bool expects_report(const Context& context, const PartitionKey& key) const;
 

@@ -245,7 +245,8 @@ Explanation why_not_leader(const Cluster& cluster, const Partition& partition, c
       fmt::format("Broker {} is running, and it is unknown why it does not lead. The controller may be waiting to "
                   "compare the replicas' logs.",
                   id),
-      with_runbook(fmt::format("Check that the quorum has a leader, and search its log for \"Unclean recovery of\". {}",
+      with_runbook(fmt::format("Check that the quorum has a leader, and search its log for \"Unclean recovery of\" and "
+                               "\"Comparison of the logs of\". {}",
                                forced_election),
                    "offline-partitions")};
 }

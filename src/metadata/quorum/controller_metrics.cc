@@ -50,9 +50,10 @@ void ControllerMetrics::count_election(const image::Image& before, const image::
   using enum image::LeaderRecoveryState;
   const NodeId leader(change->leader);
   // A partition that is recovering already keeps that state, so the record does not name it.
-  const bool is_recovering = change->leader_recovery_state == static_cast<int8_t>(RECOVERING) ||
-                             (partition->recovery() == RECOVERING && partition->leader() == no_node &&
-                              !image::contains(partition->isr(), leader));
+  const bool is_recovering = change->leader_recovery_state >= 0
+                                 ? change->leader_recovery_state == static_cast<int8_t>(RECOVERING)
+                                 : partition->recovery() == RECOVERING && partition->leader() == no_node &&
+                                       !image::contains(partition->isr(), leader);
   if (image::contains(partition->elr(), leader)) elections_from_elr_.add();
   else if (is_recovering) unclean_elections_.add();
 }

@@ -88,10 +88,10 @@ class RecoveryRecords {
       if (id == self_ || !broker) continue;
       // Its disks are gone, so it is eligible for nothing.
       const auto context = [&] { return controller.context(replay_.tip(), {.wall = now_}, next_); };
-      auto result =
-          controller::begin_restart(context(), id, false, true, [lost = *broker](const auto& /*context*/, auto& last) {
-            controller::append_fence_record(lost, last.records);
-          });
+      auto result = controller::begin_restart(context(), id, {.can_report = true},
+                                              [lost = *broker](const auto& /*context*/, auto& last) {
+                                                controller::append_fence_record(lost, last.records);
+                                              });
       for (; result.rest; result = controller.next_slice(context())) {
         TRY_VOID(append(result.records));
         controller.continue_later(result.rest);

@@ -32,21 +32,30 @@ partition::PartitionMetadata metadata_of(const ExploredController& controller) {
 
 }  // namespace
 
+PreviousRun ExploredBroker::previous_run() const {
+  if (disk.is_clean) return PreviousRun::stopped;
+  if (!disk.has_journal) return PreviousRun::unknown;
+  return syncs ? PreviousRun::synced : PreviousRun::unsynced;
+}
+
 void ExploredBroker::start(const Moment& moment) {
   ExploredController& controller = moment.controller;
   has_contacted_controller = true;
-  if (!controller.register_broker(id, disk.directory, disk.is_clean)) return;
+  if (!controller.register_broker(id, disk.directory, previous_run())) return;
   is_running = sends_heartbeats = true;
   disk.is_clean = false;
+  disk.has_journal = true;
+  disk.reported_end = log_end();
   last_report.reset();
   if (!image::contains(controller.partition().replicas(), id)) return;
   hosted = {{id, replica_lag_max}, {}};
   const bool is_relied_on = must_register_as_crashed(store::eligibility_of(id, controller.partition()), disk.folder);
   open(moment, false);
-  if (is_relied_on) controller.register_broker(id, disk.directory, false);
+  if (is_relied_on) controller.register_broker(id, disk.directory, PreviousRun::unknown);
 }
 
 void ExploredBroker::stop(bool is_clean, bool keeps_high_watermark) {
+  if (is_serving()) report_offset(hosted->state.high_watermark());
   if (is_serving() && keeps_high_watermark) disk.high_watermark = hosted->state.high_watermark();
   disk.is_clean = is_clean;
   hosted.reset();
@@ -78,7 +87,7 @@ void ExploredBroker::follow_metadata(const Moment& moment) {
   const ExploredController& controller = moment.controller;
   if (!image::contains(controller.partition().replicas(), id)) {
     hosted.reset();
-    disk = {.directory = disk.directory};
+    disk = {.directory = disk.directory, .has_journal = true};
   } else if (!hosted) {
     hosted = {{id, replica_lag_max}, {}};
     open(moment, true);
@@ -121,6 +130,7 @@ void ExploredBroker::heartbeat(const Moment& moment) {
   }
   std::optional<partition::LogOutline> outline;
   if (is_serving()) {
+    report_offset(log_end());
     outline = {.high_watermark = hosted->state.high_watermark(), .end = log_end()};
     for (const auto cache = epochs(); const log::EpochEntry& entry : cache.entries())
       outline->epochs.push_back({entry.epoch, entry.start_offset});
@@ -158,11 +168,13 @@ void ExploredBroker::fetch(const Moment& moment, ExploredBroker& leader) {
     const log::EpochEndOffset common = leader.epochs().end_offset_for(disk.records.back(), leader.log_end());
     if (common.epoch < disk.records.back() || common.end_offset < log_end()) {
       disk.records.resize(fetcher::truncation_offset(epochs(), log_end(), common));
+      disk.reported_end = std::min(disk.reported_end, log_end());
       hosted->inherited_end = std::min(hosted->inherited_end, log_end());
       hosted->state.on_log_end(moment.now, log_end());
       return;
     }
   }
+  report_offset(log_end());
   const partition::FollowerFetch request{
       .replica = id, .fetch_offset = log_end(), .broker_epoch = moment.controller.broker(id).epoch.value};
   leader.carry_out(moment, leader.hosted->state.on_follower_fetch(moment.now, request));

@@ -24,6 +24,8 @@ struct Disk {
   int64_t high_watermark = 0;  // the checkpoint
   partition::FolderState folder = partition::FolderState::absent;
   bool is_clean = false;  // It has the marker of a clean shutdown.
+  bool has_journal = false;
+  int64_t reported_end = 0;  // A broker that syncs loses no record below it, unless the disk lies.
 
   bool has_folder() const { return has_live_folder(folder); }
 };
@@ -46,7 +48,7 @@ struct Moment {
 
 class ExploredBroker {
  public:
-  explicit ExploredBroker(NodeId broker_id) : id(broker_id) {}
+  ExploredBroker(NodeId broker_id, bool syncs_topic) : id(broker_id), syncs(syncs_topic) {}
 
   // Registers and opens the replica. The next `follow_metadata` unfences the broker. It stays stopped if the controller
   // refuses the registration.
@@ -62,6 +64,7 @@ class ExploredBroker {
   void fetch(const Moment& moment, ExploredBroker& leader);
 
   NodeId id;
+  bool syncs;
   Disk disk;
   std::optional<HostedReplica> hosted;
   bool is_running = true;
@@ -72,6 +75,8 @@ class ExploredBroker {
  private:
   int64_t log_end() const { return std::ssize(disk.records); }
   log::LeaderEpochCache epochs() const;
+  PreviousRun previous_run() const;
+  void report_offset(int64_t offset) { disk.reported_end = std::max(disk.reported_end, offset); }
   void open(const Moment& moment, bool is_new);
   void assign(const Moment& moment, DirectoryId directory);
   void review(const Moment& moment);

@@ -16,6 +16,7 @@
 #include "protocol/wire/messages/broker_heartbeat_request.h"
 #include "protocol/wire/messages/broker_registration_request.h"
 #include "protocol/wire/messages/broker_registration_response.h"
+#include "protocol/wire/synced_run.h"
 
 namespace castellan::leadership {
 
@@ -84,16 +85,19 @@ void ExploredController::create_topic(const std::vector<DirectoryId>& directorie
                       {.version = 1, .message = std::move(created)}}});
 }
 
-bool ExploredController::register_broker(NodeId id, DirectoryId directory, bool is_clean) {
+bool ExploredController::register_broker(NodeId id, DirectoryId directory, PreviousRun run) {
   wire::BrokerRegistrationRequest request{.broker_id = id.value,
                                           .incarnation_id = Uuid{1, static_cast<uint64_t>(image_.last_offset.value)},
                                           .features = {{"metadata.version", 1, metadata_level}, {elr_feature, 0, 1}},
                                           .log_dirs = {directory.value}};
+  request.unknown_tagged_fields = {wire::encode_log_reports({})};
   if (const auto* previous = image_.cluster.broker(id)) {
     heartbeats_.end_session(id, previous->epoch);
-    if (is_clean) request.previous_broker_epoch = previous->epoch.value;
+    wire::SyncedRun claim{.broker_epoch = previous->epoch.value};
+    if (run == PreviousRun::unsynced) claim.unsynced_topics = {TopicId{topic_id}};
+    if (run == PreviousRun::stopped) request.previous_broker_epoch = previous->epoch.value;
+    else if (run != PreviousRun::unknown) request.unknown_tagged_fields.push_back(wire::encode_synced_run(claim));
   }
-  request.unknown_tagged_fields = {wire::encode_log_reports({})};
   const auto reply = commit(controller::register_broker(context(), heartbeats_, request, 4));
   const auto error = static_cast<ErrorCode>(reply.as<wire::BrokerRegistrationResponse>().error_code);
   CHECK(error == ErrorCode::NONE || error == ErrorCode::DUPLICATE_BROKER_REGISTRATION);

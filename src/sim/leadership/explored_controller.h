@@ -16,6 +16,14 @@ namespace castellan::leadership {
 
 inline constexpr int32_t min_insync_replicas = 2;
 
+// What a registration says of the broker's previous run.
+enum class PreviousRun : uint8_t {
+  unknown,
+  stopped,   // cleanly
+  synced,    // It has crashed, and has synced the topic.
+  unsynced,  // It has crashed, and has synced only other topics.
+};
+
 class ExploredController {
  public:
   explicit ExploredController(bool has_elr);
@@ -23,12 +31,13 @@ class ExploredController {
   const image::Partition& partition() const;
   const image::BrokerRegistration& broker(NodeId id) const { return *image_.cluster.broker(id); }
   controller::Heartbeats::Presence presence(NodeId id) const { return heartbeats_.presence(broker(id)); }
+  bool is_expected(NodeId id) const { return heartbeats_.is_expected(id, {}); }
   Offset last_offset() const { return image_.last_offset; }
 
   // Brokers 1, 2 and 3 are the replicas.
   void create_topic(const std::vector<DirectoryId>& directories);
   // Returns false if the registration must wait for a silent broker.
-  bool register_broker(NodeId id, DirectoryId directory, bool is_clean);
+  bool register_broker(NodeId id, DirectoryId directory, PreviousRun run);
   void heartbeat(NodeId id, std::optional<wire::LogReport> report);
   void fence(NodeId id);
   // The sessions of these brokers expire at the same moment.

@@ -24,6 +24,7 @@ const Bounds histories{
     .budget = {.records = 3}, .starts_with_record = false, .has_clean_stops = false, .keeps_high_watermarks = false};
 const Bounds outage{{.lost_records = 1, .outages = 1}};
 const Bounds folders{.budget = {.lost_disks = 3}, .has_clean_stops = false, .loses_only_folders = true};
+const Bounds lying_disk{.budget = {.lying_disks = 1, .failovers = 1}, .syncs = true};
 
 const Search short_searches[] = {
     {"disks", disks},
@@ -32,6 +33,9 @@ const Search short_searches[] = {
     {"failover", {{.lost_disks = 1, .failovers = 1}}},
     {"outage", outage},
     {"outage_without_elr", {.budget = outage.budget, .has_elr = false}},
+    {"synced_outage", {.budget = {.outages = 1}, .syncs = true}},
+    {"synced_disks", {.budget = disks.budget, .syncs = true}},
+    {"lying_disk", lying_disk},
     {"folders", folders},
     {"reassignment", {{.reassignments = 1}}},
     {"growth", {.budget = {.records = 1}, .starts_with_record = false, .starts_growing = true}},
@@ -44,6 +48,26 @@ const Search long_searches[] = {
     {"histories_and_power", {.budget = {.records = 2, .lost_records = 1}, .starts_with_record = false}},
     {"power_and_disks", {{.lost_records = 1, .lost_disks = 2, .unnoticed_crashes = 1}}},
     {"outage_and_disks", {{.records = 1, .lost_disks = 1, .outages = 1}}},
+    {"synced_outage_and_power",
+     {.budget = {.records = 1, .lost_records = 1, .outages = 1},
+      .starts_with_record = false,
+      .syncs = true,
+      .has_clean_stops = false}},
+    {"synced_histories",
+     {.budget = {.records = 2, .unnoticed_crashes = 1},
+      .starts_with_record = false,
+      .syncs = true,
+      .has_clean_stops = false,
+      .checks_recovery = false}},
+    {"synced_without_elr", {.budget = {.outages = 1}, .has_elr = false, .syncs = true}},
+    {"synced_reassignment", {.budget = {.reassignments = 1}, .syncs = true}},
+    {"lying_disk_and_outage", {.budget = {.lying_disks = 1, .outages = 1}, .syncs = true, .has_clean_stops = false}},
+    {"lying_disk_and_histories",
+     {.budget = {.records = 2, .lying_disks = 1},
+      .starts_with_record = false,
+      .syncs = true,
+      .has_clean_stops = false,
+      .checks_recovery = false}},
     {"folders_without_elr", {.budget = folders.budget, .has_elr = false, .loses_only_folders = true}},
     {"reassignment_and_disks", {{.lost_disks = 1, .reassignments = 1}}},
     {"reassignment_without_elr", {.budget = {.lost_disks = 1, .reassignments = 1}, .has_elr = false}},
@@ -101,6 +125,14 @@ TEST(LeadershipExplorer, finds_a_partition_that_is_left_to_a_broker_that_never_r
 
 TEST(LeadershipExplorer, finds_an_elected_replica_that_gets_no_folder) {
   expect_found(Fault::elected_folder_not_created, folders, "does not serve again with all brokers");
+}
+
+TEST(LeadershipExplorer, finds_an_unsynced_topic_that_stays_eligible_after_a_crash) {
+  expect_found(Fault::unsynced_topic_stays_eligible, outage, "is in the ISR or the ELR, and lacks a committed record");
+}
+
+TEST(LeadershipExplorer, finds_a_crashed_replica_that_is_elected_without_reports) {
+  expect_found(Fault::crashed_replica_not_compared, lying_disk, "lacks a committed record of the running");
 }
 
 }  // namespace explorer_test

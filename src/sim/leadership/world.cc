@@ -15,17 +15,18 @@ constexpr int32_t spare_broker = replication_factor + 1;
 }  // namespace
 
 bool Budget::includes(const Budget& other) const {
-  return records >= other.records && lost_records >= other.lost_records && lost_disks >= other.lost_disks &&
-         full_disks >= other.full_disks && reassignments >= other.reassignments && failovers >= other.failovers &&
-         unnoticed_crashes >= other.unnoticed_crashes && outages >= other.outages;
+  return records >= other.records && lost_records >= other.lost_records && lying_disks >= other.lying_disks &&
+         lost_disks >= other.lost_disks && full_disks >= other.full_disks && reassignments >= other.reassignments &&
+         failovers >= other.failovers && unnoticed_crashes >= other.unnoticed_crashes && outages >= other.outages;
 }
 
 World::World(const Bounds& bounds) : bounds_(bounds), controller_(bounds.has_elr) {
   std::vector<DirectoryId> directories;
   for (int32_t id = 1; id <= (bounds.budget.reassignments > 0 ? spare_broker : replication_factor); ++id) {
-    ExploredBroker& added = brokers_.emplace_back(NodeId{id});
+    ExploredBroker& added = brokers_.emplace_back(NodeId{id}, bounds.syncs);
+    added.disk.has_journal = true;
     added.disk.directory = DirectoryId{Uuid{static_cast<uint64_t>(id), 0}};
-    controller_.register_broker(added.id, added.disk.directory, false);
+    controller_.register_broker(added.id, added.disk.directory, PreviousRun::unknown);
     controller_.heartbeat(added.id, std::nullopt);
     if (id != spare_broker) directories.push_back(added.disk.directory);
   }
@@ -68,7 +69,10 @@ void World::add_events_of(const ExploredBroker& each, std::vector<Event>& events
   if (!each.is_running) {
     add_if(true, start);
     add_if(!controller_.broker(each.id).fenced, fence);
-    add_if(budget.lost_records > 0 && !each.disk.is_clean && !each.disk.records.empty(), lose_record);
+    const bool may_lose_record = !each.disk.is_clean && !each.disk.records.empty();
+    const bool is_synced = each.syncs && std::ssize(each.disk.records) <= each.disk.reported_end;
+    add_if(budget.lost_records > 0 && may_lose_record && !is_synced, lose_record);
+    add_if(budget.lying_disks > 0 && may_lose_record && is_synced, lose_synced_record);
     for (const auto kind : {replace_disk, remove_disk, delete_folder})
       add_if(budget.lost_disks > 0 && each.disk.has_folder() && (kind == delete_folder || !bounds_.loses_only_folders),
              kind);
@@ -90,6 +94,7 @@ void World::add_events_of(const ExploredBroker& each, std::vector<Event>& events
 
 std::string World::step(const Event& event) {
   now_ = now_ + 2 * replica_lag_max;
+  is_timeout_ = event.kind == timeout;
   apply(event);
   settle();
   if (violation_.empty()) check_candidates();
@@ -149,8 +154,11 @@ void World::apply_to(ExploredBroker& victim, Event::Kind kind) {
       return victim.start(moment);
     case find_controller: victim.sends_heartbeats = true; return;
     case lose_record:
-      --budget.lost_records;
+    case lose_synced_record:
+      --(kind == lose_record ? budget.lost_records : budget.lying_disks);
       disk.records.pop_back();
+      if (kind == lose_synced_record && committed_in(victim) < committed_.size()) liar_ = victim.id;
+      disk.reported_end = std::min(disk.reported_end, std::ssize(disk.records));
       disk.high_watermark = std::min(disk.high_watermark, std::ssize(disk.records));
       has_lost_unsynced_ |= victim.id == last_leader_ && committed_in(victim) < committed_.size();
       return;
@@ -160,7 +168,8 @@ void World::apply_to(ExploredBroker& victim, Event::Kind kind) {
       --budget.lost_disks;
       disk = {.directory = disk.directory,
               .folder = kind == delete_folder ? partition::FolderState::lost : partition::FolderState::absent,
-              .is_clean = disk.is_clean && kind != replace_disk};
+              .is_clean = disk.is_clean && kind != replace_disk,
+              .has_journal = disk.has_journal && kind != replace_disk};
       if (kind == remove_disk) ++disk.directory.value.low;
       return;
     case fill_disk:

@@ -16,6 +16,7 @@ namespace castellan::leadership {
 struct Budget {
   int records = 0;
   int lost_records = 0;  // A crashed broker loses its last record, which it had not synced.
+  int lying_disks = 0;   // The same with a record that it has synced and reported.
   int lost_disks = 0;    // A disk is replaced or removed, or a folder is deleted.
   int full_disks = 0;
   int reassignments = 0;
@@ -31,6 +32,7 @@ struct Bounds {
   Budget budget;
   bool starts_with_record = true;  // All replicas have one committed record, which the budget does not count.
   bool has_elr = true;
+  bool syncs = false;  // A broker syncs each offset before it reports that. Otherwise the topic has opted out.
   bool has_clean_stops = true;
   bool keeps_high_watermarks = true;  // Otherwise each start finds a checkpoint of 0.
   bool starts_growing = false;        // Broker 1 has the only replica, and a reassignment adds 2 and 3.
@@ -50,6 +52,7 @@ struct Event {
     fence,
     start,
     lose_record,
+    lose_synced_record,
     replace_disk,
     remove_disk,
     delete_folder,
@@ -122,6 +125,7 @@ class World {
   bool has_unsettled_contradiction() const;
   void observe_leader();
   void check_recovery(const ExploredBroker& winner);
+  void check_running_copies(const ExploredBroker& winner);
   void check_candidates();
   void check_availability();
 
@@ -137,6 +141,9 @@ class World {
   int32_t last_leader_epoch_ = -1;
   // A power failure has taken a committed record from the last leader, which has not started on another disk since.
   bool has_lost_unsynced_ = false;
+  NodeId liar_ = no_node;    // Its disk has lost a synced record, which is committed.
+  bool is_timeout_ = false;  // the present step
+  bool may_lose_disks_ = bounds_.budget.lost_disks > 0;
   std::string violation_;
 };
 

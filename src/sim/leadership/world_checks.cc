@@ -43,8 +43,10 @@ void World::observe_leader() {
   const ExploredBroker& leader = broker(partition.leader());
   const bool is_new =
       std::exchange(last_leader_epoch_, partition.leader_epoch().value) != partition.leader_epoch().value;
-  if (is_new && partition.recovery() == image::LeaderRecoveryState::RECOVERING && leader.is_running)
-    check_recovery(leader);
+  if (is_new && leader.is_running) {
+    if (liar_ != no_node) check_running_copies(leader);
+    else if (partition.recovery() == image::LeaderRecoveryState::RECOVERING) check_recovery(leader);
+  }
   last_leader_ = leader.id;
   if (is_new) has_lost_unsynced_ = leader.disk.has_folder() && committed_in(leader) < committed_.size();
   if (!leader.is_serving() || !violation_.empty()) return;
@@ -68,13 +70,28 @@ void World::check_recovery(const ExploredBroker& winner) {
   committed_.resize(committed_in(winner));
 }
 
+// A disk has lied. The winner has each committed record that a running replica has, unless that replica has not found
+// the controller in time, or another log contradicts it.
+void World::check_running_copies(const ExploredBroker& winner) {
+  for (const NodeId id : controller_.partition().replicas()) {
+    const ExploredBroker& other = broker(id);
+    if (!other.is_running || (is_timeout_ && !other.sends_heartbeats) || logs_contradict()) continue;
+    if (committed_in(other) > committed_in(winner))
+      violation_ = fmt::format("broker {} is elected, and lacks a committed record of the running {}", winner.id, id);
+  }
+  if (committed_in(winner) < committed_.size()) given_up_ = committed_;
+  committed_.resize(committed_in(winner));
+}
+
 // A broker that is down registers before it can lead, which may remove it from both lists.
 void World::check_candidates() {
   const image::Partition& partition = controller_.partition();
   if (controller::has_no_complete_replica(partition.state())) return;
   for (const ExploredBroker& each : brokers_) {
     const bool is_listed = image::contains(partition.isr(), each.id) || image::contains(partition.elr(), each.id);
-    if (is_listed && each.is_running && committed_in(each) < committed_.size())
+    const bool awaits_comparison = each.id == liar_ && image::contains(partition.elr(), each.id) &&
+                                   controller::has_unverified_elr(partition.state());
+    if (is_listed && !awaits_comparison && each.is_running && committed_in(each) < committed_.size())
       violation_ = fmt::format("broker {} is in the ISR or the ELR, and lacks a committed record", each.id);
   }
 }

@@ -68,6 +68,8 @@ bool World::has_reported_more(const ExploredBroker& gone) const {
 // A crashed replica may have lost records. So the others replace `gone` only if one of them has not crashed, or if
 // they are as many as an acknowledgement needs, and `gone` cannot have committed a record without them.
 bool World::depends_on(NodeId gone) const {
+  // A synced replica stays complete, and the ISR and the ELR together keep min.insync.replicas of them.
+  if (bounds_.syncs && bounds_.has_elr && !may_lose_disks_ && liar_ == no_node) return false;
   const image::Partition& partition = controller_.partition();
   const bool has_contacted = broker(gone).has_contacted_controller;
   const auto is_listed = [&](NodeId id) {

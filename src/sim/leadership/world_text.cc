@@ -60,7 +60,7 @@ std::string World::key() const {
   const image::Partition& partition = controller_.partition();
   const Budget& budget = bounds_.budget;
   KeyWriter key;
-  key.add(partition.leader().value, partition.recovery(), last_leader_.value, has_lost_unsynced_,
+  key.add(partition.leader().value, partition.recovery(), last_leader_.value, has_lost_unsynced_, liar_.value,
           partition.replicas().size());
   for (const NodeId id : partition.replicas()) key.add(id.value);
   for (const auto ids :
@@ -78,11 +78,15 @@ std::string World::key() const {
     // A stopped broker joins neither list, and its marker matters only in them.
     const bool is_listed = image::contains(partition.isr(), each.id) || image::contains(partition.elr(), each.id);
     key.add(each.is_running, each.sends_heartbeats, controller_.broker(each.id).fenced, has_report, disk.high_watermark,
-            disk.folder, disk.is_clean && (is_listed || budget.lost_records > 0), assigned == disk.directory,
-            assigned == directory_lost, assigned == directory_unassigned);
+            disk.folder, disk.is_clean && (is_listed || budget.lost_records + budget.lying_disks > 0),
+            assigned == disk.directory, assigned == directory_lost, assigned == directory_unassigned);
     // The controller asks only of a member of the ISR whether it is silent.
     if (image::contains(partition.isr(), each.id))
       key.add(controller_.presence(each.id), each.has_contacted_controller);
+    if (bounds_.syncs) {
+      key.add(controller_.is_expected(each.id), disk.has_journal);
+      if (budget.lost_records > 0 || budget.lying_disks > 0) key.add(disk.reported_end);
+    }
     key.add_records(disk.records);
     if (has_report) key.add_report(*each.last_report);
     if (each.hosted) key.add_replica(*each.hosted, partition);
@@ -104,29 +108,18 @@ std::string World::text() const {
 }
 
 std::string Event::text() const {
-  constexpr std::array names{"append",
-                             "fetch",
-                             "shrink ISR",
-                             "stop",
-                             "crash",
-                             "unnoticed crash",
-                             "fence",
-                             "start",
-                             "lose record",
-                             "replace disk",
-                             "remove disk",
-                             "delete folder",
-                             "fill disk",
-                             "free disk",
-                             "move replica",
-                             "drop replica",
-                             "cancel reassignment",
-                             "fail over",
-                             "find controller",
-                             "timeout",
-                             "crash all",
-                             "stop all",
-                             "end sessions"};
+  constexpr std::array names{"append",        "fetch",
+                             "shrink ISR",    "stop",
+                             "crash",         "unnoticed crash",
+                             "fence",         "start",
+                             "lose record",   "lose synced record",
+                             "replace disk",  "remove disk",
+                             "delete folder", "fill disk",
+                             "free disk",     "move replica",
+                             "drop replica",  "cancel reassignment",
+                             "fail over",     "find controller",
+                             "timeout",       "crash all",
+                             "stop all",      "end sessions"};
   const char* name = names.at(static_cast<size_t>(kind));
   return broker == no_node ? name : fmt::format("{} {}", name, broker);
 }
