@@ -96,7 +96,9 @@ Broker::Broker(Surroundings surroundings, Options options)
                .before_lock = surroundings.before_lock,
                .keeps_reserve = surroundings.keeps_reserve,
                .write_behind = surroundings.write_behind,
-               .directory_threads = directory_threads_.get()},
+               .directory_threads = directory_threads_.get(),
+               .is_in_memory = options_.is_in_memory,
+               .journal_id = options_.journal_id},
       metrics_(std::make_unique<Metrics>(options_.metrics ? *options_.metrics : *own_registry_)),
       client_metrics_(std::make_unique<client_metrics::ClientMetrics>(options_.metrics ? *options_.metrics : *own_registry_,
                                                                  static_cast<int32_t>(server().values.integer("telemetry.max.bytes")))),
@@ -196,7 +198,7 @@ void Broker::set_recovery_threads() {
   log_loaders_.set_threads(static_cast<size_t>(server().values.integer("num.recovery.threads.per.data.dir")) * server().log_dirs.size());
 }
 
-Result<void> Broker::open_directories() { return partitions_->directories().open(); }
+Result<void> Broker::open_directories() { return partitions_->logs().open(); }
 
 void Broker::start(std::function<void()> ready, std::function<void(std::string)> failed) {
   failed_ = failed;

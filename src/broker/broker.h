@@ -114,6 +114,8 @@ struct Options {
   std::string cluster_id;
   IncarnationId incarnation;              // new for each start
   uint64_t seed = 0;
+  uint64_t journal_id = 0;                // random, and independent of all that clients see
+  bool is_in_memory = false;              // all log directories are
   // What the node registers: listener name, host, port, with what was 0 or empty filled in.
   std::vector<config::Listener> advertised_listeners;
   // The finalized level of kraft.version, which the quorum knows; none: not told to clients.

@@ -9,6 +9,7 @@
 
 #include "log/integrity/manifest.h"
 #include "log/log_folder.h"
+#include "log/recovery/scan_start.h"
 
 namespace castellan::log {
 
@@ -26,6 +27,7 @@ class FlushTask {
   uint64_t truncations_ = 0;
   FolderSync sync_;
   Manifest::Ticket manifest_ = 0;
+  std::optional<ScanStart::Place> scan_start_;
   std::optional<Error> failed_;  // Something could not be written or opened.
   bool has_synced_segments_ = false;
 };

@@ -139,8 +139,9 @@ class Log {
   // --- durability
   // Everything below the log's end; the task's end is the new recovery point.
   FlushTask begin_flush();
-  // After a failed run() the next flush does its work again; if a sync itself failed, the log has failed.
-  void finish_flush(const FlushTask& task, const Result<void>& result = {});
+  // After a failed run() the next flush does its work again; if a sync itself failed, the log has failed. Returns whether a recovery finds
+  // the records below task.offset(). That can hold after a failure too, if only files that it derives have found no space.
+  bool finish_flush(const FlushTask& task, const Result<void>& result = {});
   Result<void> flush();  // both, here and now
   // flush.messages or flush.ms say that it is time. Offsets below `flushing` have a flush on its way already.
   bool flush_due(WallTime now, int64_t flushing = 0);
@@ -195,6 +196,7 @@ class Log {
   Log(io::FileSystem& files, std::string directory, const LogConfig& config);
 
   Result<void> recover(const OpenOptions& options);
+  FlushTask make_flush(bool may_stage_scan_start);
   Result<void> maybe_roll(size_t incoming, int64_t first_offset, int64_t last_offset, int64_t timestamp, WallTime now);
   Result<void> roll_at(int64_t base_offset, WallTime now);
   // `batches_` describes `bytes`.

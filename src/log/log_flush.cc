@@ -19,7 +19,9 @@ bool must_keep_snapshot(LogParts& log, int64_t offset) {
 
 }  // namespace
 
-FlushTask Log::begin_flush() {
+FlushTask Log::begin_flush() { return make_flush(true); }
+
+FlushTask Log::make_flush(bool may_stage_scan_start) {
   const SegmentSet& segments = parts_.segments;
   FlushTask task;
   task.offset_ = log_end_offset();
@@ -34,10 +36,14 @@ FlushTask Log::begin_flush() {
   note(parts_.snapshots.add_to(task.sync_));
   note(parts_.epochs.add_to(task.sync_));
   task.sync_.includes_folder |= folder().take_changed_names();
+  if (may_stage_scan_start && !parts_.is_unchanged_since_clean_stop && parts_.scan_start.is_due(segments.active(), config())) {
+    // Without it a recovery only takes longer.
+    if (const auto place = parts_.scan_start.stage(segments.active(), task.offset_, producers(), task.sync_)) task.scan_start_ = *place;
+  }
   for (auto segment = segments.holding(recovery_point() - 1); segment != segments.end() && !parts_.is_unchanged_since_clean_stop; ++segment) {
-    // The active segment's indexes wait until it is sealed: a crash before that has them rebuilt anyway.
+    // The active segment's indexes wait for its seal or a scan start: a crash before that has them rebuilt anyway.
     const bool sealed = segments.is_sealed(segment);
-    note(segment->second->files_to_sync(task.sync_.files, sealed));
+    note(segment->second->files_to_sync(task.sync_.files, sealed || task.scan_start_));
     task.sync_.includes_folder |= sealed;  // its indexes may be new files
   }
   if (task.failed_) return task;
@@ -54,8 +60,8 @@ Result<void> FlushTask::run() {
   return failed_ ? unexpected(*failed_) : Result<void>{};
 }
 
-void Log::finish_flush(const FlushTask& task, const Result<void>& result) {
-  if (task.sync_.directory() != folder().directory()) return;
+bool Log::finish_flush(const FlushTask& task, const Result<void>& result) {
+  if (task.sync_.directory() != folder().directory()) return false;
   const bool is_current = task.truncations_ == parts_.segments.truncations() && !folder().sync_failed();
   const bool is_synced = result && is_current;
   const auto installed = parts_.manifest.finish(task.manifest_, is_synced && !parts_.failed);
@@ -65,12 +71,15 @@ void Log::finish_flush(const FlushTask& task, const Result<void>& result) {
   if (is_synced && !parts_.has_unrecorded_gap) parts_.recovery_point = std::max(parts_.recovery_point, task.offset_);
   // On a full disk the flush fails for a file that can be derived, and retention must still be able to roll.
   if (is_synced || (is_current && task.has_synced_segments_)) parts_.has_unsynced_truncation = false;
-  if (result) return;
+  if (is_synced && task.scan_start_ && !parts_.failed) parts_.scan_start.install(*task.scan_start_);
+  const bool has_records = (is_synced || (is_current && task.has_synced_segments_)) && !parts_.has_unrecorded_gap;
+  if (result) return has_records;
   if (folder().sync_failed() && !parts_.failed) parts_.failed = result.error();
   folder().keep_unsynced_files(task.sync_.files);
-  if (!task.sync_.includes_folder) return;
+  if (!task.sync_.includes_folder) return has_records;
   folder().note_changed_names();
   parts_.epochs.mark_unwritten();
+  return has_records;
 }
 
 Result<void> Log::run_flush(FlushTask task) {
@@ -122,7 +131,8 @@ Result<FlushTask> Log::begin_close() {
   Segment& active = parts_.segments.active();
   TRY_VOID(active.seal());
   if (!must_keep_snapshot(parts_, log_end_offset())) TRY_VOID(parts_.snapshots.take(log_end_offset(), parts_.producers));
-  FlushTask task = begin_flush();
+  if (parts_.scan_start.offset() > 0) TRY_VOID(parts_.scan_start.remove());
+  FlushTask task = make_flush(false);
   if (auto listed = active.files_to_sync(task.sync_.files, true); !listed) task.failed_ = listed.error();
   task.sync_.includes_folder = true;
   return task;

@@ -39,6 +39,10 @@ Result<void> Log::recover(const OpenOptions& options) {
   Recovery recovery(parts_, marked, findings, plan);
   TRY_VOID(recovery.restore());
   last_flush_ms_ = options.now.milliseconds;
+  if (options.journal || !findings.moved_entries.empty()) {
+    TRY_VOID(recovery.load_producers());
+    TRY_VOID(replay_journal(*this, findings.moved_entries, options));
+  }
   if (log_end_offset() < log_start_offset()) {
     folder().notice(Notice::Level::warning,
                     fmt::format("{} ends at offset {}, before its start offset {}: it begins again there",
@@ -53,6 +57,12 @@ Result<void> Log::recover(const OpenOptions& options) {
   if (log_end_offset() < options.known_end) lost_end_ = options.known_end;
   TRY_VOID(recovery.finish());
   trust_stored_high_watermark(options.trusts_stored_high_watermark);
+  if (!findings.moved_entries.empty()) {
+    // No cut reaches these files, so they must be gone before the log can be truncated.
+    TRY_VOID(flush());
+    for (const std::string& name : findings.moved_entries) TRY_VOID(folder().files().remove(folder().path(name)));
+    TRY_VOID(folder().files().sync_directory(folder().directory()));
+  }
   // If the flush fails, the marks stay, and the next open does the same work again.
   if ((has_lost_end || plan.rebuild_from || !findings.old_marks.empty()) && flush()) {
     for (const int64_t base : findings.rescans)

@@ -17,6 +17,7 @@
 #include "log/epoch_file.h"
 #include "log/integrity/integrity.h"
 #include "log/producers/producer_snapshots.h"
+#include "log/recovery/scan_start.h"
 
 namespace castellan::log {
 
@@ -46,6 +47,7 @@ struct LogParts {
   EpochFile epochs{folder};
   ProducerStates producers;
   ProducerSnapshots snapshots{folder};
+  ScanStart scan_start{folder};
   int64_t remote_start = INT64_MAX;  // It is the log start if that lies below the segments (log/local_tier.h).
   int64_t high_watermark = 0;
   int64_t recovery_point = 0;  // All offsets below are synced.

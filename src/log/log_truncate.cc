@@ -102,6 +102,7 @@ Result<void> Log::truncate_files(int64_t offset, Keep keep, WallTime now) {
   std::ranges::copy_if(*aborted, std::back_inserter(kept), [end](const auto& entry) { return entry.last_offset < end; });
   if (kept.size() != aborted->size()) TRY_VOID(segment.write_aborted(std::move(kept)));
   parts_.segments.set_end_offset(end);
+  TRY_VOID(parts_.scan_start.remove_behind(end));
   parts_.inherited_end = std::min(parts_.inherited_end, end);
   TRY_VOID(epoch_file().keep_between(log_start_offset(), end));
   TRY_VOID(parts_.snapshots.remove_if([end](int64_t at) { return at > end; }));
@@ -117,7 +118,7 @@ Result<void> Log::truncate_files(int64_t offset, Keep keep, WallTime now) {
 
 TruncationCost Log::truncation_cost(int64_t offset) const {
   if (offset >= log_end_offset()) return TruncationCost::low;
-  if (cleaner_.is_swapping() || offset < std::max({high_watermark(), parts_.inherited_end, parts_.segments.active_offset()}))
+  if (cleaner_.is_swapping() || offset < std::max({high_watermark(), parts_.inherited_end, parts_.segments.active_offset(), parts_.scan_start.offset()}))
     return TruncationCost::sync;
   uint64_t bytes = 0;
   for (auto segment = parts_.segments.last();; --segment) {
@@ -135,6 +136,7 @@ Result<void> Log::truncate_fully_and_start_at(int64_t offset) {
   const auto cut = [&]() -> Result<void> {
     TRY_VOID(offset >= parts_.segments.active_offset() ? parts_.manifest.void_below(offset) : parts_.manifest.clear());
     if (parts_.config.is_partition && offset < log_start_offset()) TRY_VOID(remove_start_mark(folder()));
+    if (parts_.scan_start.offset() > 0) TRY_VOID(parts_.scan_start.remove());
     PendingRemoval removal;
     // The last segment goes first, so that a crash leaves no hole.
     while (parts_.segments.count() > 0) {

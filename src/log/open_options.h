@@ -12,6 +12,7 @@
 
 #include "common/base/time.h"
 #include "log/integrity/integrity.h"
+#include "log/journal/replay.h"
 
 namespace castellan::log {
 
@@ -51,6 +52,10 @@ struct OpenOptions {
   // An open that fails sets this if one of its syncs has failed. On a full disk no mark in the folder may show that.
   bool* sync_failed = nullptr;
   std::vector<DamagedRange> known_damage;
+  // The entries that the journal has of this log, if any. Those from `journal_end` on were truncated.
+  ReadEntries journal;
+  int64_t journal_end = INT64_MAX;
+  bool is_journal_damaged = false;
   // Once it is set, a scan ends with OPERATION_NOT_ATTEMPTED.
   const std::atomic<bool>* cancelled = nullptr;
   // The caller may pass the folder's entries, if it has just listed them.

@@ -147,6 +147,19 @@ Result<void> Segment::begin_rebuild(bool is_after_crash) {
   return {};
 }
 
+Result<bool> Segment::resume_indexes(uint64_t position, size_t offset_entries, size_t time_entries, TimeIndex::Entry largest) {
+  for (const auto& [index, entries] : {std::pair(&offset_index_.file(), offset_entries), std::pair(&time_index_.file(), time_entries)}) {
+    TRY_VOID(index->truncate(entries));
+    TRY(const size_t count, index->count());
+    if (count != entries) return false;
+  }
+  TRY(const auto last, trusted_index_end());
+  if (!last || last->position >= position) return false;
+  largest_ = largest;
+  bytes_since_index_entry_ = static_cast<int64_t>(position - last->position);
+  return true;
+}
+
 Result<void> Segment::index_batch(const BatchPlace& batch, int32_t index_interval_bytes) {
   if (batch.max_timestamp > largest_.timestamp) largest_ = {batch.max_timestamp, batch.last_offset};
   largest_known_ = true;

@@ -113,6 +113,8 @@ class Segment {
   // Indexes made anew: begin, then index_batch for each in order, then seal or go on appending.
   Result<void> begin_rebuild(bool is_after_crash = false);
   Result<void> index_batch(const BatchPlace& batch, int32_t index_interval_bytes);
+  // In place of begin_rebuild: keeps that many entries, which cover the bytes before `position`. False if they are not there.
+  Result<bool> resume_indexes(uint64_t position, size_t offset_entries, size_t time_entries, TimeIndex::Entry largest);
   // All three steps for a segment that takes no more batches.
   Result<void> rebuild_indexes(int32_t index_interval_bytes);
   // The same for a batch that has its entry already.

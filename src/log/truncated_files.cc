@@ -134,4 +134,27 @@ Result<void> keep_by_copy(LogFolder& folder, Segment& segment, uint64_t position
   return {};
 }
 
+Result<void> keep_batches(LogFolder& folder, BytesView batches, Keep keep, WallTime now) {
+  if (batches.empty()) return {};
+  const int64_t offset = record::BatchView(batches).base_offset();
+  const std::string name = unused_truncated_name(folder, offset, keep, now);
+  const std::string what =
+      fmt::format("the journal has records from offset {} on that do not continue {}", offset, folder.directory());
+  if (const auto written = folder.files().replace_file(folder.path(name), batches); !written) {
+    if (keep == Keep::until_removed) return unexpected(written.error().with_context(what + ", and must keep them"));
+    folder.notice(Notice::Level::warning, fmt::format("{}. They are not kept: {}", what, written.error().message));
+    return {};
+  }
+  if (keep == Keep::until_removed) {
+    folder.notice(Notice::Level::error, fmt::format("{}. They may have been committed, and are kept in {}: see "
+                                                    "doc/operations/runbooks/truncated-records.md",
+                                                    what, name));
+  } else {
+    folder.notice(Notice::Level::info,
+                  fmt::format("{}. They are kept in {} for {} hours", what, name, truncated_files_kept_for.count()));
+  }
+  note_truncated_file(folder, name);
+  return {};
+}
+
 }  // namespace castellan::log

@@ -35,5 +35,7 @@ void note_truncated_file(LogFolder& folder, const std::string& name);
 Result<void> keep_by_rename(LogFolder& folder, Segment& segment, int64_t offset, Keep keep, WallTime now);
 Result<void> keep_by_copy(LogFolder& folder, Segment& segment, uint64_t position, int64_t offset, Keep keep,
                           WallTime now);
+// Keeps batches that have never been in this log, if there are any. It fails only for Keep::until_removed.
+Result<void> keep_batches(LogFolder& folder, BytesView batches, Keep keep, WallTime now);
 
 }  // namespace castellan::log

@@ -56,6 +56,7 @@ bool may_find(Fault fault, uint64_t seed) {
   const cluster::Plan plan = cluster::make_plan(seed, {}, 3);
   const cluster::Plan tiered = cluster::make_tiered_plan(seed, {});
   const bool shortage = plan.has(full_disk) || plan.has(descriptor_limit);
+  const bool journals = plan.syncs_all() && plan.journal_bytes > 0 && !plan.flushes;
   const Plan quorum = make_plan(seed, Profile::brief, {});
   switch (fault) {
     case Fault::epoch_not_saved: return quorum.has(Trouble::ambush) && quorum.voters > 2;
@@ -94,6 +95,13 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::reassigned_stray_deleted:
     case Fault::truncated_records_not_kept: return plan.loss == cluster::Loss::unclean_election;
     case Fault::recovery_keeps_producer_ids: return plan.loss == cluster::Loss::lost_metadata;
+    case Fault::journal_not_awaited:
+    case Fault::journal_tail_passes_entry:
+    case Fault::journal_stale_group_accepted: return journals && plan.has(power);
+    case Fault::journal_cut_omitted:
+    case Fault::journal_entry_before_flush:
+    case Fault::journal_replay_ignores_epoch: return journals && plan.has(power) && plan.replication_factor > 1 && plan.acks_one;
+    case Fault::move_compares_recovery_points: return journals && plan.has(power) && plan.has(move);
     case Fault::idle_despite_change:
     case Fault::waiter_registered_late: return plan.preemption > 0.05 && plan.max_preemption_ms > 1;
     case Fault::leader_checked_early: return plan.races_produce() && plan.replication_factor > 1 && (plan.has(election) || plan.has(stop) || plan.has(reassignment));

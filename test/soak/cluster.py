@@ -30,7 +30,6 @@ PROPERTIES = {
     "replica.fetch.backoff.ms": "200",
     "auto.create.topics.enable": "false",
     "auto.leader.rebalance.enable": "false",
-    "log.flush.interval.messages": "1",  # for the internal topics; the others have their own setting
     "log.retention.check.interval.ms": "1000",
     "log.cleaner.backoff.ms": "1000",
     "log.flush.offset.checkpoint.interval.ms": "5000",
@@ -71,6 +70,8 @@ class Machine(Member):
         if kind == "castellan":
             self.properties.update({"castellan.reactors": "4", "castellan.reactors.random.moves": "true"})
             watching.watched(self)
+        else:
+            self.properties["log.flush.interval.messages"] = "1"  # for the internal topics
         self.holds = 0
         self.alarms = Counter()  # not yet judged
         self.effects = Counter()  # of the conditions
@@ -183,7 +184,7 @@ class SoakCluster(Cluster):
     def create_topic(self, topic, random):
         ids = [node.node_id for node in self.nodes]
         replicas = [random.sample(ids, 3) for _ in topic.partitions]
-        configs = {key: str(value) for key, value in topic.configs(bool(self.bucket)).items()}
+        configs = {key: str(value) for key, value in topic.configs(bool(self.bucket), self.is_mixed).items()}
         created = (0, 36)  # or TOPIC_ALREADY_EXISTS
         self.ask(lambda c: c.create_topic(topic.name, configs=configs, replicas=replicas) in created, what=topic.name)
 

@@ -21,7 +21,7 @@ NUMBERS_PER_START = 10**7  # of one producer's records, and of its transactions
 class Topic:
     name: str
     count: int = 1  # of partitions
-    synced: bool = True  # flush.messages=1
+    synced: bool = True  # False: it opts out
     compacted: bool = False
     expires: bool = False
 
@@ -29,12 +29,17 @@ class Topic:
     def partitions(self):
         return [f"{self.name}-{index}" for index in range(self.count)]
 
-    def configs(self, is_tiered):
+    def configs(self, is_tiered, is_mixed):
+        # Apache Kafka syncs only with flush.messages, and its controllers refuse Castellan's setting.
+        if is_mixed:
+            syncs = {"flush.messages": 1 if self.synced else 2**63 - 1}
+        else:
+            syncs = {} if self.synced else {"castellan.sync.enable": "false"}
         remote = {"remote.storage.enable": "true", "local.retention.bytes": LOCAL_RETENTION_BYTES}
         return {
             **(remote if is_tiered and not self.compacted else {}),
             "internal.segment.bytes": 32768,
-            "flush.messages": 1 if self.synced else 2**63 - 1,
+            **syncs,
             "cleanup.policy": "compact" if self.compacted else "delete",
             "min.cleanable.dirty.ratio": 0.01,
             "retention.bytes": RETENTION_BYTES if self.expires else -1,

@@ -201,10 +201,11 @@ void Lifecycle::begin_unfencing_if_caught_up() {
       return again_in(retry_most);
     }
     if (broker_.partitions().take_eligible_in_error()) {
-      spdlog::warn("broker {} has lost records since its clean stop: it registers as after a crash, when its session has ended", broker_.node_id());
+      spdlog::warn("broker {} has lost records that were on its disk: it registers as after a crash, when its session has ended", broker_.node_id());
       return register_as(IncarnationId{broker_.prng().uuid()});
     }
     state_ = State::unfencing;
+    broker_.partitions().synced_topics().begin_run(broker_.context().broker_epoch);
     log_reporter_.repeat_all();  // reports count for one broker epoch
     broker_.lease().begin();
     return heartbeat();

@@ -86,6 +86,9 @@ void Lifecycle::register_broker() {
   request.previous_broker_epoch =
       incarnation_ == broker_.options().incarnation ? directories.previous_broker_epoch() : -1;
   request.unknown_tagged_fields.push_back(wire::encode_log_reports({}));
+  const auto& run = broker_.partitions().logs().journals().previous_run();
+  if (run && incarnation_ == broker_.options().incarnation)
+    request.unknown_tagged_fields.push_back(wire::encode_synced_run(*run));
   in_flight_ = true;
   broker_.context().controller.ask<wire::BrokerRegistrationResponse>(
       request, registration_version, [this, replaced = registration_offset(), sent = listeners_](const auto& response) {

@@ -87,7 +87,7 @@ TestSurroundings::TestSurroundings(const config::ConfigMap& broker_settings)
   must(log::write_meta_properties(
       files_, "/data", {.version = 1, .cluster_id = "cluster", .node_id = 1, .directory_id = context_.prng.uuid()},
       loop_.wall()));
-  must(partitions_.directories().open());
+  must(partitions_.logs().open());
   set_share_version(2);
   create_topic(std::string(store::share_state_topic), 1);
   topic_ = create_topic("t", 2);

@@ -202,6 +202,14 @@ enum class Fault : uint8_t {
   reassigned_stray_deleted,
   truncated_records_not_kept,
   recovery_keeps_producer_ids,
+  // The journal
+  journal_not_awaited,
+  journal_cut_omitted,
+  journal_entry_before_flush,
+  journal_tail_passes_entry,
+  journal_stale_group_accepted,
+  journal_replay_ignores_epoch,
+  move_compares_recovery_points,
   // Several reactors
   waiter_registered_late,
   leader_checked_early,

@@ -4,6 +4,8 @@
 // What can be set for one topic. A row: name, type, default, importance, how it is changed at run time, limit, what it is for.
 // hidden(): works, but is not described unless it is set. Included by table.cc.
 
+hidden("castellan.sync.enable", BOOLEAN, "true", HIGH, cluster_wide, any(),
+    "Whether each replica in the ISR has a record on disk before it is committed. With false, a power failure of all replicas loses the last acknowledged records. Internal topics ignore it."),
 key("cleanup.policy", LIST, "delete", MEDIUM, cluster_wide, list("compact,delete"),
     "The cleanup policy: delete, compact, both, or empty."),
 key("compression.gzip.level", INT, "-1", MEDIUM, cluster_wide, gzip_level(),

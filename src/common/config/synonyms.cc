@@ -16,6 +16,7 @@ namespace {
 using Pair = std::pair<std::string_view, std::string_view>;
 
 constexpr Pair topic_keys[] = {
+    {"castellan.sync.enable", "castellan.log.sync.enable"},
     {"cleanup.policy", "log.cleanup.policy"},
     {"compression.gzip.level", "compression.gzip.level"},
     {"compression.lz4.level", "compression.lz4.level"},

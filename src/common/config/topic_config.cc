@@ -115,6 +115,7 @@ TopicConfig topic_config(const ServerConfig& server, const ConfigMap& overrides)
   topic.segment_index_bytes = settings.integer32("segment.index.bytes");
   topic.segment_jitter_ms = settings.integer("segment.jitter.ms");
   topic.segment_ms = settings.integer("segment.ms");
+  topic.sync_enable = settings.boolean("castellan.sync.enable");
   topic.unclean_leader_election_enable = settings.boolean("unclean.leader.election.enable");
   topic.remote = remote_log_config(settings, topic);
   return topic;

@@ -60,6 +60,7 @@ struct TopicConfig {
   int32_t segment_index_bytes = 0;
   int64_t segment_jitter_ms = 0;
   int64_t segment_ms = 0;
+  bool sync_enable = true;               // castellan.sync.enable
   bool unclean_leader_election_enable = false;
   RemoteLogConfig remote;
 

@@ -139,6 +139,15 @@ HISTOGRAM(kafka_log_logflushstats_logflushrateandtimems, "", "kafka.log:type=Log
     "Time to flush a partition's log, including its indexes.")
 HISTOGRAM(castellan_fsync_seconds, "log", "",
     "Time of each fsync or fdatasync. `log` is `metadata` or `partitions`.")
+HISTOGRAM(castellan_journal_write_seconds, "logDirectory", "",
+    "Time of each write of the journal, until it is on disk. A small append waits for one or two of them. The rate of "
+    "the sum is the share of the time in which the journal writes.")
+COUNTER(castellan_journal_written_bytes_total, "logDirectory", "",
+    "Bytes written to the journal. The logs write these records a second time.")
+GAUGE(castellan_journal_fill_ratio, "logDirectory", "",
+    "Share of the journal's limit that has entries whose logs are not flushed yet. At 1, each log is synced by itself.")
+COUNTER(castellan_journal_damaged_total, "logDirectory", "",
+    "1 if the start has found the journal damaged, so that acknowledged records may be missing on this broker.")
 COUNTER(castellan_log_directory_failures_total, "", "",
     "Log directories that went offline.")
 COUNTER(castellan_log_recoveries_total, "", "",

@@ -81,6 +81,8 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
   // The checkpoint alone does not prove that the indexes of the segment before it were synced. The manifest does.
   const int64_t first_unsynced = std::max(options.recovery_point - 1, manifest_end);
   plan.scan_from = std::min(first_unsynced, plan.rebuild_from.value_or(first_unsynced));
+  plan.may_use_scan_start = findings.has_scan_start && plan.survived == Survived::synced_bytes && !plan.rebuild_from &&
+                            !plan.rewrites_unsynced && plan.suspects.empty() && options.known_damage.empty();
   return plan;
 }
 

@@ -29,6 +29,8 @@ struct Findings {
   int64_t witnessed_end = 0;
   std::optional<int64_t> first_snapshot;
   bool has_failed_sync = false;
+  bool has_scan_start = false;
+  std::vector<std::string> moved_entries;  // the names of files that a replay reads, the oldest first
   std::set<int64_t> rescans;  // A repair marks its segment. Local retention marks the last offset that it deletes.
 
   // Storage format 3 kept what it knew of damage in empty files.
@@ -54,6 +56,8 @@ struct Plan {
   int64_t synced_end = 0;  // The cleaner's checkpoint may prove more than the recovery point does.
   // The segments from the one that holds this offset on are read whole. Without it only the log's tail is read.
   std::optional<int64_t> scan_from;
+  // Nothing in the active segment is in doubt but its unsynced end (log/recovery/scan_start.h).
+  bool may_use_scan_start = false;
   // The transaction indexes from this segment on are wrong, and are rebuilt by the scan.
   std::optional<int64_t> rebuild_from;
   // The clean shutdown was recorded before the last segments were written, as after a copy of an old backup.

@@ -127,9 +127,9 @@ Result<void> ProducerReplay::replay_segment(SegmentSet::Iterator at, int64_t fro
   return check_cancelled();
 }
 
-void ProducerReplay::begin_segment(int64_t base_offset) {
-  replayed_end_ = base_offset;
-  aborted_.clear();
+void ProducerReplay::begin_segment(int64_t offset, std::vector<AbortedTransaction> aborted) {
+  replayed_end_ = offset;
+  aborted_ = std::move(aborted);
 }
 
 Result<void> ProducerReplay::take(Segment& segment, const SegmentScanner& scanner,

@@ -27,7 +27,8 @@ class ProducerReplay {
   Result<void> replay_up_to(SegmentSet::Iterator first, bool is_repaired);
 
   // --- for a scan that reads the segments from there on itself
-  void begin_segment(int64_t base_offset);
+  // `aborted` has the segment's transactions that ended before `offset`.
+  void begin_segment(int64_t offset, std::vector<AbortedTransaction> aborted = {});
   // For each result of scanner.next().
   Result<void> take(Segment& segment, const SegmentScanner& scanner, const std::optional<record::BatchView>& next);
   // Rewrites the segment's transaction index if it differs, or if `always` is set. `repaired` has base offsets.

@@ -40,6 +40,7 @@ Result<void> Recovery::restore() {
   TRY_VOID(log_.manifest.truncate(segments.active_offset()));
   for (const DamagedRange& range : options_.known_damage) log_.integrity.add_known(range);
   log_.is_unchanged_since_clean_stop = !plan_.scan_from;
+  if (findings_.has_scan_start && !plan_.scan_from) TRY_VOID(remove_scan_start());
   TRY_VOID(plan_.scan_from ? scan_segments() : walk_tail());
   // What a scan has found may be in the page cache only.
   log_.recovery_point =

@@ -47,7 +47,9 @@ class Recovery {
   Result<bool> verify_small_segment(Segment& segment, const io::File& file) const;
   Result<void> walk_tail();
   Result<void> scan_segments();
-  Result<void> scan(SegmentSet::Iterator at);
+  Result<void> remove_scan_start();
+  Result<std::optional<ScanStart::Restored>> restore_scan_start(SegmentSet::Iterator first);
+  Result<void> scan(SegmentSet::Iterator at, std::optional<ScanStart::Restored> start = std::nullopt);
   std::optional<BadBytes> find_cut(SegmentSet::Iterator at, const SegmentScanner& scanner,
                                    const std::optional<record::BatchView>& batch, const SegmentReading& before);
   Verdict judge(SegmentSet::Iterator at, const BadBytes& bad);

@@ -114,6 +114,23 @@ Result<void> Recovery::walk_tail() {
   return continue_behind_damage();
 }
 
+// A truncation would not know of a place that this open has not used.
+Result<void> Recovery::remove_scan_start() {
+  TRY_VOID(log_.scan_start.remove());
+  return log_.folder.files().sync_directory(log_.folder.directory());
+}
+
+// `first` is the first segment to scan.
+Result<std::optional<ScanStart::Restored>> Recovery::restore_scan_start(SegmentSet::Iterator first) {
+  if (!findings_.has_scan_start) return std::nullopt;
+  if (plan_.may_use_scan_start && !log_.segments.is_sealed(first)) {
+    TRY(auto start, log_.scan_start.restore(*first->second, log_.producers, options_.now, log_.config));
+    if (start) return start;
+  }
+  TRY_VOID(remove_scan_start());
+  return std::nullopt;
+}
+
 Result<void> Recovery::scan_segments() {
   SegmentSet& segments = log_.segments;
   const auto first = segments.holding(*plan_.scan_from);
@@ -128,9 +145,10 @@ Result<void> Recovery::scan_segments() {
   }
   // The process that ended may have left names in the page cache only.
   log_.folder.note_changed_names();
-  TRY_VOID(producers_.replay_up_to(first, is_repaired));
+  TRY(auto start, restore_scan_start(first));
+  if (!start) TRY_VOID(producers_.replay_up_to(first, is_repaired));
   for (auto at = first; at != segments.end(); ++at) {
-    TRY_VOID(scan(at));
+    TRY_VOID(scan(at, std::exchange(start, std::nullopt)));
     // Local retention marks the offset before a snapshot that the remote tier has confirmed. A mark at the base offset
     // of an intact segment is that of a repair.
     const int64_t last = segments.end_of(at) - 1;
@@ -151,17 +169,20 @@ Result<void> Recovery::scan_segments() {
   return continue_behind_damage();
 }
 
-// Rebuilds the segment's indexes, the leader epochs and the producers' states in one pass.
-Result<void> Recovery::scan(SegmentSet::Iterator at) {
+// Rebuilds the segment's indexes, the leader epochs and the producers' states in one pass. The bytes before `start`
+// are verified later, as after a clean shutdown.
+Result<void> Recovery::scan(SegmentSet::Iterator at, std::optional<ScanStart::Restored> start) {
   Segment& segment = *at->second;
   TRY(const auto file, segment.file());
   if (plan_.rewrites_unsynced) TRY_VOID(segment.rewrite());
-  TRY_VOID(segment.begin_rebuild(true));
+  if (!start) TRY_VOID(segment.begin_rebuild(true));
   if (log_.segments.is_sealed(at)) segment.time_index().file().hold_back();
-  SegmentScanner scanner = segment.scan(*file, 0, ScanDepth::checksums);
-  SegmentReading reading{.next_offset = at->first};
+  const ScanStart::Place from = start ? start->place : ScanStart::Place{.offset = at->first};
+  SegmentScanner scanner(*file, from.position, segment.size(), at->first, from.offset, segment.limit_offset(),
+                         ScanDepth::checksums);
+  SegmentReading reading{.position = from.position, .next_offset = from.offset};
   std::optional<BadBytes> cut;
-  producers_.begin_segment(at->first);
+  producers_.begin_segment(from.offset, start ? std::move(start->aborted) : std::vector<AbortedTransaction>());
   for (;;) {
     TRY_VOID(producers_.check_cancelled());
     TRY(const auto batch, scanner.next());
@@ -178,8 +199,9 @@ Result<void> Recovery::scan(SegmentSet::Iterator at) {
   log_.segments.set_end_offset(reading.next_offset);
   if (cut) TRY_VOID(truncate(at, *cut));
   TRY_VOID(producers_.end_segment(segment, findings_.rescans, plan_.rewrites_unsynced));
+  segment.note_verified(from.position, segment.size());
+  if (start) return {};
   segment.set_needs_verification(false);
-  segment.note_verified(0, segment.size());
   scanned_[at->first] = reading;
   return log_.segments.is_sealed(at) ? segment.seal() : Result<void>{};
 }

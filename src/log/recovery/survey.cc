@@ -37,6 +37,7 @@ Result<Findings> survey(LogParts& log, std::span<const io::DirectoryEntry> entri
   if (log.manifest.has_file()) findings.manifest = log.manifest.content();
   for (const auto& entry : entries) {
     findings.has_failed_sync |= entry.name == failed_sync_mark;
+    findings.has_scan_start |= entry.name == scan_start_name;
     findings.manifest_files += entry.name.ends_with(manifest_suffix) ? 1 : 0;
     if (entry.name == "castellan.stale-epochs") {
       findings.old_marks.push_back(entry.name);
@@ -61,6 +62,8 @@ Result<Findings> survey(LogParts& log, std::span<const io::DirectoryEntry> entri
       findings.first_snapshot = findings.first_snapshot.value_or(*base);
     } else if (suffix == rescan_suffix) {
       findings.rescans.insert(*base);
+    } else if (suffix == moved_entries_suffix) {
+      findings.moved_entries.push_back(entry.name);
     } else if (suffix.ends_with(truncated_suffix)) {
       note_truncated_file(folder, entry.name);
     } else if (suffix == ".damaged" || suffix == ".gap" || suffix == ".unconfirmed") {

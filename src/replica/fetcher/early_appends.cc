@@ -23,11 +23,21 @@ bool is_permitted(const store::Partition& partition, const void* fetcher) {
 bool is_ordinary(const store::Partition& partition, NodeId self) {
   const log::Log& log = *partition.log();
   return !partition.appends_on_reactor_0() && log.log_end_offset() > log.log_start_offset() &&
-         !partition.is_being_added(self) && !partition.syncs_appends() && !partition.awaits_flush() &&
+         !partition.is_being_added(self) && !partition.flushes_appends() && !partition.awaits_disk() &&
          !partition.replica().awaits_checkpoints();
 }
 
 }  // namespace
+
+// A leader that has learned of a later epoch meanwhile may have truncated its log: what has that epoch is fetched under
+// it.
+Result<log::AppendResult> append_fetched(store::Context& context, store::Partition& partition,
+                                         const wire::FetchResponse::PartitionData& data) {
+  const BytesView batches = log::confirmed_batches(data.records.view, true);
+  return context.write_group->append(partition, batches, [&] {
+    return partition.log()->append_as_follower(batches, context.clock.wall(), partition.leader_epoch() + 1);
+  });
+}
 
 EarlyAppends append_early(store::PartitionAccess& access, store::ReplicaManager& partitions, const void* fetcher,
                           const wire::FetchResponse& response) {
@@ -45,10 +55,7 @@ EarlyAppends append_early(store::PartitionAccess& access, store::ReplicaManager&
       if (log.log_end_offset() <= data.log_start_offset) continue;  // The log may have to be emptied first.
       if (find_epoch_gap(log, data.records.view)) continue;
       partition->step(store::Replica::MatchedLeader{partition->leader_epoch()});
-      const auto appended = access.context().write_group->append(*partition, [&] {
-        return log.append_as_follower(log::confirmed_batches(data.records.view, true), access.context().clock.wall(),
-                                      partition->leader_epoch() + 1);
-      });
+      const auto appended = append_fetched(access.context(), *partition, data);
       if (!appended) {
         // The fetcher tries again and deals with the error. This one must not go unnoticed if that attempt succeeds.
         if (appended.error().code == ErrorCode::KAFKA_STORAGE_ERROR)

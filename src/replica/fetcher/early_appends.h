@@ -42,4 +42,8 @@ struct EarlyAppends {
 EarlyAppends append_early(store::PartitionAccess& access, store::ReplicaManager& partitions, const void* fetcher,
                           const wire::FetchResponse& response);
 
+// Appends the records of a response to the locked partition, on the reactor that has this context.
+Result<log::AppendResult> append_fetched(store::Context& context, store::Partition& partition,
+                                         const wire::FetchResponse::PartitionData& data);
+
 }  // namespace castellan::fetcher

@@ -15,7 +15,6 @@
 #include "replica/manager/context.h"
 #include "replica/manager/lifecycle/log_reopener.h"
 #include "replica/manager/lifecycle/resignations.h"
-#include "replica/manager/maintenance/write_group.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::fetcher {
@@ -94,7 +93,11 @@ void Fetcher::take(const Response& response, const Asked& asked, const EarlyAppe
       // Otherwise the response is late, or the log was replaced by a move. The session needs the new position then too.
       if (is_current) take(*partition, *followed(id), data, end != nullptr);
       else force_response_if_unhealthy(*partition);
-      if (session_.position(id)) session_.set(id, position_of(*partition));  // not when it is paused or offline
+      if (!session_.position(id)) continue;  // It is paused or offline.
+      session_.set(id, position_of(*partition));
+      if (!partition->awaits_disk()) continue;
+      flushing_.insert(id);
+      partition->note_flush_waiter();
     }
   }
 }
@@ -122,14 +125,14 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
     partition.set_fetch_lag(followed.lag);
     throttle_.count(partition, static_cast<int64_t>(data.records.view.size()));
     // The flush of a whole copy must not hold up the fetcher's other partitions.
-    const bool flushes_copy = partition.awaits_flush() && partition.is_being_added(context_.node_id);
+    const bool flushes_copy = partition.depends_on_flush() && partition.is_being_added(context_.node_id);
     const bool may_be_at_end = !diverges && data.records.view.empty() && followed.lag == 0;
     if (may_be_at_end && may_lack_committed(partition)) compare_with_leaders_end(partition);
     else if (throttle_.holds_back(context_, partition, followed.lag == 0)) pause_for(id, followed, throttle_pause);
     else if (diverges_again || partition.replica().awaits_checkpoints() || partition.has_flush_failed() || flushes_copy)
       fetch_again(partition);
-    else if (partition.awaits_flush()) flushing_.insert(id);
-    if (partition.awaits_flush()) partition.note_flush_waiter();
+    else if (partition.awaits_disk()) flushing_.insert(id);
+    if (partition.awaits_disk()) partition.note_flush_waiter();
     return;
   }
   if (taken.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
@@ -156,13 +159,7 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
     TRY_VOID(make_room_for_first_batch(log, data.records.view, data.log_start_offset));
     if (log.log_end_offset() < end) partitions_.after_truncation(partition);
     const auto gap = find_epoch_gap(log, data.records.view);
-    // A leader that has learned of a later epoch meanwhile may have truncated its log: what has that epoch is fetched
-    // under it.
-    const auto write = [&] {
-      return log.append_as_follower(log::confirmed_batches(data.records.view, true), context_.clock.wall(),
-                                    partition.leader_epoch() + 1);
-    };
-    TRY(const auto result, context_.write_group->append(partition, write));
+    TRY(const auto result, append_fetched(context_, partition, data));
     if (result.bytes == 0)
       return fail(ErrorCode::CORRUPT_MESSAGE, "the batch at offset {} has an impossible length or leader epoch", end);
     if (const Followed* entry = gap ? followed(partition.id()) : nullptr; entry && entry->gap == gap)

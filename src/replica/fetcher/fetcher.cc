@@ -25,6 +25,8 @@ constexpr int max_apart = 4;
 constexpr int32_t last_apart_wait_ms = 10;  // so that a partition whose flush has ended can soon say so
 // Leaving the session and joining it again costs more than a fast flush.
 constexpr std::chrono::milliseconds max_wait_for_flushes{20};
+// The other partitions of its directory would wait for the same journal, so leaving helps only if that hangs.
+constexpr std::chrono::milliseconds max_wait_for_journal{200};
 constexpr std::chrono::milliseconds retry_first{10};
 constexpr std::chrono::milliseconds disk_poll_interval{20};
 constexpr int64_t fenced_wait_ms = 25;
@@ -64,7 +66,7 @@ void Fetcher::force_response_if_unhealthy(const Partition& partition) {
 }
 
 bool Fetcher::waits_for_disk(const Partition& partition) {
-  return partition.awaits_flush() || partition.replica().awaits_checkpoints();
+  return partition.awaits_disk() || partition.replica().awaits_checkpoints();
 }
 
 Duration Fetcher::divergence_backoff(const Partition& partition) const {
@@ -84,7 +86,7 @@ void Fetcher::fetch_again(Partition& partition) {
 }
 
 void Fetcher::on_flushed(Partition& partition) {
-  if (partition.awaits_flush() && !partition.has_flush_failed()) return;  // another flush has begun
+  if (partition.awaits_disk() && !partition.has_flush_failed()) return;  // another flush has begun
   if (!partition.has_flush_failed()) force_response_if_unhealthy(partition);
   if (Followed* entry = followed(partition.id()); entry && std::exchange(entry->is_left_out, false))
     return resume(partition.id());
@@ -160,15 +162,20 @@ void Fetcher::send() {
   if (completions_.is_stopped() || waits_) return;
   if (!flushing_.empty()) return limit_wait_for_flushes();
   if (const auto timer = std::exchange(flush_timer_, std::nullopt)) context_.deadlines.cancel(*timer);
+  waits_for_disk_since_.reset();
   if (!in_flight_) send_whole();
   else if (!fresh_.empty() && apart_in_flight_ < max_apart) send_apart();
 }
 
 void Fetcher::limit_wait_for_flushes() {
   if (flush_timer_ || followed_.size() == flushing_.size()) return;
+  if (!waits_for_disk_since_) waits_for_disk_since_ = context_.now().monotonic;
   const auto leave_out = [this] {
     flush_timer_.reset();
-    for (const TopicIdPartition& id : std::exchange(flushing_, {})) {
+    const bool has_journal_hung = context_.now().monotonic >= *waits_for_disk_since_ + max_wait_for_journal;
+    for (const TopicIdPartition& id : std::set(flushing_)) {
+      if (!has_journal_hung && partitions_.hosted(id)->awaits_only_journal()) continue;
+      flushing_.erase(id);
       Followed& entry = *followed(id);
       entry.is_left_out = true;
       pause_for(id, entry, disk_poll_interval);
@@ -182,7 +189,7 @@ void Fetcher::send_whole() {
   for (const auto& id : std::exchange(fresh_, {})) {
     auto* partition = partitions_.hosted(id);
     if (!partition || partition->offline()) continue;
-    if (partition->awaits_flush()) fetch_again(*partition);
+    if (partition->awaits_disk()) fetch_again(*partition);
     else session_.set(id, position_of(*partition));
   }
   if (session_.empty()) return;
@@ -204,7 +211,7 @@ void Fetcher::send_apart() {
   for (const auto& id : std::exchange(fresh_, {})) {
     auto* partition = partitions_.hosted(id);
     if (!partition || partition->offline()) continue;
-    if (partition->awaits_flush()) {  // Another reactor has appended to it.
+    if (partition->awaits_disk()) {  // Another reactor has appended to it.
       fetch_again(*partition);
       continue;
     }

@@ -156,6 +156,7 @@ class Fetcher {
   std::set<TopicIdPartition> apart_;     // asked for apart now
   std::set<TopicIdPartition> flushing_;  // the next request says that they have their records, so it waits for them
   std::optional<Deadlines::Id> flush_timer_;
+  std::optional<MonotonicTime> waits_for_disk_since_;
   partition::LeaderSession session_;
   bool in_flight_ = false;
   bool send_posted_ = false;

@@ -86,7 +86,7 @@ void Replication::follow(Partition& partition) {
 Replication::FetcherId Replication::fetcher_for(const Partition& partition) const {
   // Not by the index alone: a leader's partitions often have indexes with a common step.
   const uint64_t mixed = (std::hash<TopicIdPartition>{}(partition.id()) * 0x9e3779b97f4a7c15ULL) >> 32;
-  return {partition.leader(), partition.syncs_appends(), (mixed * fetchers_per_leader_) >> 32};
+  return {partition.leader(), partition.is_synced(), partition.flushes_appends(), (mixed * fetchers_per_leader_) >> 32};
 }
 
 void Replication::add_to_fetcher(Partition& partition) {

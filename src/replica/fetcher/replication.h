@@ -58,7 +58,8 @@ class Replication {
   struct FetcherId {
     NodeId leader;
     // A fetcher's next request waits for its syncs, so the topics that sync have fetchers of their own.
-    bool syncs = false;
+    bool is_synced = false;
+    bool flushes = false;
     size_t number = 0;
     friend auto operator<=>(const FetcherId&, const FetcherId&) = default;
   };

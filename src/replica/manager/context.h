@@ -62,6 +62,8 @@ struct Context {
   io::WriteBehindFiles* write_behind = nullptr;   // a layer of `files`; none: the loops wait for the disk
   DirectoryThreads* directory_threads = nullptr;  // none: workers and readers
   WriteGroup* write_group = nullptr;              // this reactor's; its Processor sets it
+  bool is_in_memory = false;                      // No log directory survives a power failure, so nothing is synced.
+  uint64_t journal_id = 0;                        // for a journal that is new
 
   // The threads of the log directory that has the path.
   io::Workers& workers_for(std::string_view path, DiskWork work) {

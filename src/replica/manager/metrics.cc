@@ -12,8 +12,9 @@ constexpr double flush_bounds_ms[] = {0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500,
 
 }  // namespace
 
-Metrics::Metrics(metrics::Registry& registry)
-    : metadata_errors(registry.counter(metric::kafka_server_brokermetadatametrics_metadata_apply_error_count)),
+Metrics::Metrics(metrics::Registry& all)
+    : registry(all),
+      metadata_errors(registry.counter(metric::kafka_server_brokermetadatametrics_metadata_apply_error_count)),
       damage_found(registry.counter(metric::castellan_damage_found_total)),
       directory_failures(registry.counter(metric::castellan_log_directory_failures_total)),
       log_recoveries(registry.counter(metric::castellan_log_recoveries_total)),

@@ -12,11 +12,12 @@
 namespace castellan::store {
 
 struct Metrics {
-  explicit Metrics(metrics::Registry& registry);
+  explicit Metrics(metrics::Registry& all);
 
   // For a new partition. A topic's counters live as long as one of its partitions does. Only on the broker's loop.
   std::shared_ptr<TopicMetrics> of_topic(TopicId topic);
 
+  metrics::Registry& registry;  // for the series of each log directory
   metrics::Counter& metadata_errors;
   metrics::Counter& damage_found;
   metrics::Counter& directory_failures;

@@ -20,6 +20,8 @@ ReplicaManager::ReplicaManager(Context& context, ReplicaListener& listener, size
       has_several_reactors_(reactors > 1),
       logs_(context, [this](auto& directory, const Error& error) { fail_directory(directory, error); }),
       flusher_(context, *this, listener),
+      journal_pacer_(context, *this),
+      synced_topics_(context, *this),
       table_(context.loop, has_several_reactors_),
       resignations_(std::make_unique<Resignations>(context, *this)),
       opener_(std::make_unique<LogOpener>(context, *this)),
@@ -38,6 +40,8 @@ void ReplicaManager::on_image(const ImagePtr& before, ImagePtr after, std::funct
 void ReplicaManager::stop() {
   reopener_->recovery().stop();
   flusher_.stop();
+  journal_pacer_.stop();
+  logs_.journals().stop();
 }
 
 void ReplicaManager::post(const Partition& partition, std::function<void(Partition&)> work) {

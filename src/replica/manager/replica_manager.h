@@ -6,7 +6,7 @@
 // Each replica's condition is a partition::Replica, whose actions are carried out here. LogManager has the folders.
 // The classes of lifecycle/ apply an image, open and reopen logs, and let replicas resign.
 //
-//   partitions.directories().open();               // reads the folders, opens nothing yet
+//   partitions.logs().open();                      // reads the folders, opens nothing yet
 //   partitions.on_image(before, after);            // the first one opens the existing logs
 //   auto found = partitions.find("orders", 3);
 //   if (!found.partition) respond(found.error);
@@ -27,6 +27,8 @@
 #include "replica/manager/log_scope.h"
 #include "replica/manager/maintenance/due_partitions.h"
 #include "replica/manager/maintenance/flusher.h"
+#include "replica/manager/maintenance/journal_pacer.h"
+#include "replica/manager/maintenance/synced_topics.h"
 #include "replica/manager/partitions/partition_table.h"
 #include "replica/manager/remote_tier.h"
 #include "replica/manager/replica_listener.h"
@@ -56,6 +58,8 @@ class ReplicaManager {
   LogDirectories& directories() { return logs_.directories(); }
   const LogDirectories& directories() const { return logs_.directories(); }
   Flusher& flusher() { return flusher_; }
+  JournalPacer& journal_pacer() { return journal_pacer_; }
+  SyncedTopics& synced_topics() { return synced_topics_; }
   LogOpener& opener() { return *opener_; }
   LogReopener& reopener() { return *reopener_; }
   Resignations& resignations() { return *resignations_; }
@@ -81,8 +85,9 @@ class ReplicaManager {
   Found find(std::string_view topic, int32_t index);
   Found find(TopicId topic, int32_t index);
   Partition* hosted(const TopicIdPartition& id) { return own_table().claim(id); }
-  // Return the first partition from `id` on or null, and all partitions. Both skip those whose write has stalled.
+  // Return the first partition from `id` on or null, that one, and all. They skip those whose write has stalled.
   Partition* unstalled_from(const TopicIdPartition& id) { return own_table().claim_unstalled_from(id); }
+  Partition* unstalled(const TopicIdPartition& id) { return own_table().claim_unstalled(id); }
   std::vector<Partition*> unstalled() { return own_table().claim_unstalled(); }
   // Returns null when that log is no longer served. A result from another thread then means nothing.
   Partition* find_by_log_id(const LogId& log);
@@ -221,6 +226,8 @@ class ReplicaManager {
   RemoteTier* remote_tier_ = nullptr;
   LogManager logs_;
   Flusher flusher_;
+  JournalPacer journal_pacer_;
+  SyncedTopics synced_topics_;
   PartitionTable table_;
   DuePartitions due_{table_};
   std::unique_ptr<Resignations> resignations_;

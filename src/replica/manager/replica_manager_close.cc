@@ -75,6 +75,7 @@ bool ReplicaManager::close_logs(std::span<Partition*> partitions) {
       continue;
     }
     partition->log()->finish_flush(task);
+    logs_.journals().release(partition->id(), partition->log()->recovery_point());
     partition->log()->let_go();
   }
   return clean;

@@ -37,7 +37,9 @@ Result<void> ReplicaManager::replace_log(Partition& partition, std::unique_ptr<l
   ++directory.partitions;
   partition.set_log(context_.now().monotonic, std::move(log), directory.path);
   partition.raise_stored_log_start(checkpoint_log_start(partition));  // The move has stored it.
+  flusher_.on_opened(partition, false);
   flusher_.limit_high_watermark(partition);
+  flusher_.require_durable(partition);
   collect_removals(partition);
   resignations_->report(partition, directory.id);
   start_leader_epoch(partition);  // the copy knows only the epochs of its batches

@@ -42,7 +42,9 @@ Result<log::AppendResult> ReplicaManager::append(Partition& partition, std::span
   if (!group) flusher_.finish_write(partition);  // These records would otherwise wait for the group of earlier ones.
   const auto ready = prepare_append(partition);
   const auto write = [&] { return partition.log()->append_as_leader(batches, partition.leader_epoch(), now, origin); };
-  auto appended = !ready ? unexpected(ready.error()) : group ? group->append(partition, write) : write();
+  auto appended = !ready ? unexpected(ready.error()) : group ? group->append(partition, batches, write) : write();
+  if (log::Journal* journal = appended && !group ? flusher_.add_to_journal(partition, batches, *appended) : nullptr)
+    journal->start_writing();
   if (!appended && appended.error().code == ErrorCode::KAFKA_STORAGE_ERROR)
     on_append_error(partition, appended.error());
   return appended;
@@ -93,6 +95,7 @@ void ReplicaManager::write_out(Partition& partition) {
 }
 
 void ReplicaManager::after_append(Partition& partition) {
+  flusher_.require_durable(partition);
   write_out(partition);
   if (partition.replica().cannot_write()) {
     partition.step(Replica::WritePossible{});
@@ -103,6 +106,8 @@ void ReplicaManager::after_append(Partition& partition) {
 }
 
 void ReplicaManager::after_fetch(Partition& partition, int64_t leader_high_watermark) {
+  // Below the high watermark it cannot join the ISR, so nobody counts on its next Fetch.
+  if (partition.log()->log_end_offset() >= leader_high_watermark) flusher_.require_durable(partition);
   write_out(partition);
   auto effects = partition.state().on_log_end(context_.clock.monotonic(), partition.log()->log_end_offset());
   effects.add(partition.state().on_leader_high_watermark(leader_high_watermark));

@@ -228,6 +228,8 @@ Result<void> Server::open_broker() {
   options.cluster_id = directories_.cluster_id;
   options.incarnation = IncarnationId{prng.uuid()};
   options.seed = entropy_->next();
+  options.journal_id = entropy_->next();
+  options.is_in_memory = std::ranges::all_of(config_->log_dirs, io::is_in_memory);
   options.advertised_listeners = broker_endpoints_ = advertised(config_->advertised_broker_listeners);
   state_change_log_.start_with(config_->node_id, options.incarnation);
   open_dynamic_listeners();

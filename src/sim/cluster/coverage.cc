@@ -3,6 +3,8 @@
 
 #include "sim/cluster/coverage.h"
 
+#include "log/journal/format.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -92,6 +94,7 @@ FileKind kind_of_file(std::string_view path) {
   const std::string_view name = path.substr(path.rfind('/') + 1);
   if (depth <= 1) return FileKind::log_directory;
   if (path.contains("/remote-log-index-cache")) return FileKind::remote_cache;
+  if (name.starts_with(log::journal_name)) return FileKind::other;  // No lock is held during its writes.
   if (depth == 2) {
     const bool is_folder = name.ends_with("-delete") || name.ends_with("-future") || name.ends_with("-stray") ||
                            (!name.empty() && name.back() >= '0' && name.back() <= '9');

@@ -10,7 +10,8 @@
 namespace castellan::sim::cluster {
 
 // The broker loses its power. In each log that is not compacted, the batches before the recovery point must still be
-// intact. Repair would hide their loss from the other checkers.
+// intact. Those before the durable end must be intact after a replay of the journal. Repair would hide their loss from
+// the other checkers.
 void cut_power_and_check(Environment& environment, Cluster& cluster, BrokerMachine& broker);
 
 }  // namespace castellan::sim::cluster

@@ -146,7 +146,8 @@ void BrokerMachine::exit_and_restart() {
   process_->halt();
   environment_.at_top_level({}, [this, life = life()] {
     if (!running() || life != this->life()) return;
-    kill();
+    if (std::exchange(loses_power_at_kill, false)) lose_power();
+    else kill();
     environment_.at_top_level(std::chrono::milliseconds(environment_.random.between(50, 1500)), [this] { start(); });
   });
 }

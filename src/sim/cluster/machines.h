@@ -71,6 +71,8 @@ class BrokerMachine final : public Machine {
 
   // The disk has returned EIO, or its syncs failed at the start: the broker may give up a log directory, or exit.
   bool may_fail = false;
+  // The next end of the process by DataDisk::changes_until_kill, or by itself, is a power failure.
+  bool loses_power_at_kill = false;
   // It rises when a log directory is emptied, or replaced with an old copy.
   int disk_replacements = 0;
   // Called once, when the process has ended and before the next one starts.

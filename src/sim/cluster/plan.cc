@@ -139,6 +139,18 @@ void plan_pipelining(Plan& plan, Prng random) {
     plan.weights[static_cast<size_t>(Disturbance::leader_flap)] = 4;
 }
 
+// The journals are small, so that they wrap and fill. One of 0 bytes leaves each append to a flush.
+void plan_syncs(Plan& plan, Prng random) {
+  const auto weight = [&](Disturbance disturbance) -> int& { return plan.weights[static_cast<size_t>(disturbance)]; };
+  plan.syncs = random.chance(0.7);
+  plan.journal_bytes = one_of(random, {0, 32 << 10, 64 << 10, 64 << 10, 256 << 10, 256 << 10, 1 << 20, 1 << 20});
+  plan.toggles_sync = plan.syncs && random.chance(0.15);
+  if (plan.toggles_sync) weight(Disturbance::config_change) = 4;
+  if (!plan.syncs_all() || plan.damages_records()) return;
+  if (random.chance(0.4)) weight(Disturbance::power) = 4;
+  if (random.chance(0.25)) weight(Disturbance::outage) = 3;
+}
+
 void plan_losses(Plan& plan, Prng random) {
   using enum Loss;
   if (random.chance(0.12)) plan.weights[static_cast<size_t>(Disturbance::old_controllers)] = 2;
@@ -181,6 +193,7 @@ Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reacto
   plan.steps = static_cast<int>(random.between(5, 14));
   plan_disturbances(plan, random);
   plan_volumes(plan, Prng(seed ^ 0x3c6ef372fe94f82bULL));
+  plan_syncs(plan, Prng(seed ^ 0x5be0cd19137e2179ULL));
   plan_topics(plan, random);
   plan.high_rate = plan.acks_one && plan.segment_bytes > 8192 && random.chance(0.5);
   plan.ending = one_of(random, {Ending::none, Ending::stop, Ending::kill, Ending::power});
@@ -202,7 +215,7 @@ Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reacto
 
 std::string Plan::quorum_properties() const {
   // Brokers then start later than the controller waits for them, which must not cost a synced record.
-  const bool syncs_all_topics = flushes && has(Disturbance::outage);
+  const bool syncs_all_topics = (flushes || syncs_all()) && has(Disturbance::outage);
   return std::string(tiered ? "remote.log.storage.system.enable=true\n" : "") +
          (syncs_all_topics ? "castellan.unclean.recovery.timeout.ms=1000\n" : "") +
          "broker.heartbeat.interval.ms=200\nbroker.session.timeout.ms=1200\n"
@@ -217,6 +230,7 @@ std::string Plan::broker_properties() const {
   text += fmt::format("replica.lag.time.max.ms={}\nreplica.fetch.wait.max.ms={}\nreplica.socket.timeout.ms={}\n",
                       slow_timers ? 3000 : 1200, slow_timers ? 1000 : 200, slow_timers ? 2000 : 700);
   text += fmt::format("log.cleaner.threads={0}\nnum.recovery.threads.per.data.dir={0}\n", reactors);
+  text += fmt::format("castellan.log.sync.enable={}\ncastellan.log.journal.max.bytes={}\n", syncs, journal_bytes);
   // Such a run can have thousands of segments, and the scrub must reach them all before the end.
   if (high_rate) text += "castellan.log.scrub.bytes.per.second=67108864\n";
   if (tiered) {
@@ -257,6 +271,8 @@ std::string Plan::text() const {
       "{} controllers, {} brokers with {} reactors and {} log directories, replication factor {}, pages of {} bytes;",
       controllers, brokers, reactors, log_directories, replication_factor, page_bytes);
   if (pipelining) text += fmt::format(" a pipeline of {} requests;", pipeline_depth);
+  text += syncs ? fmt::format(" a journal of {} bytes;", journal_bytes) : " no syncs;";
+  if (toggles_sync) text += " a topic that opts out at times;";
   if (volume_bytes > 0) text += " a reserve;";
   if (files_need_space) text += " no new file on a full disk;";
   if (open_files > 0) text += fmt::format(" {} open files;", open_files);

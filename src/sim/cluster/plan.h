@@ -115,6 +115,9 @@ struct Plan {
   int segment_bytes = 1024;
   int index_interval_bytes = 4096;
   bool flushes = false;       // flush.messages=1
+  bool syncs = true;          // castellan.log.sync.enable
+  bool toggles_sync = false;  // The events topic opts out and in again.
+  int journal_bytes = 0;
   int64_t retention_ms = -1;  // applies to the events topic
   int64_t retention_bytes = -1;
   bool keeps_tombstones = true;  // else delete.retention.ms=0
@@ -147,8 +150,10 @@ struct Plan {
     return has(Disturbance::new_disk) || has(Disturbance::outage) || has(Disturbance::removed_disk) ||
            has(Disturbance::old_copy);
   }
-  // Some topic has flush.messages=1. A broker creates __remote_log_metadata with it.
-  bool has_flushed_topic() const { return flushes || tiered.has_value(); }
+  // Some topic syncs or has flush.messages=1. A broker creates __remote_log_metadata with it.
+  bool has_flushed_topic() const { return syncs || flushes || tiered.has_value(); }
+  // No power failure takes a committed record from a replica of any topic.
+  bool syncs_all() const { return syncs && !toggles_sync; }
   // Lines of server.properties.
   std::string quorum_properties() const;
   std::string broker_properties() const;

@@ -66,7 +66,7 @@ class Recovery {
     await_files("cleanup", [&] { return leftovers(); });  // a restart would remove them, or rename them as stray
     if (environment_.report.clean() && environment_.plan.ending == Ending::power) {
       for (const auto& broker : cluster_.brokers) cut_power_and_check(environment_, cluster_, *broker);
-      return;  // all copies of what was not synced are gone
+      if (!environment_.plan.syncs_all()) return;  // all copies of what was not synced are gone
     }
     if (environment_.report.clean()) restart_brokers();
     await_files("cleanup", [&] { return pending_cleanup(); });
@@ -154,10 +154,10 @@ class Recovery {
 
   void restart_brokers() {
     const Ending ending = environment_.plan.ending;
-    if (ending != Ending::stop && ending != Ending::kill) return;
+    if (ending == Ending::none) return;
     for (const auto& broker : cluster_.brokers) {
       if (ending == Ending::stop) broker->stop([] {});
-      else broker->kill();
+      else if (ending == Ending::kill) broker->kill();
     }
     await(environment_, "recovery", [&] {
       cluster_.start_all();

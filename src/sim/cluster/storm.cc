@@ -44,8 +44,8 @@ bool Storm::begin(Disturbance disturbance, BrokerMachine& victim, const TopicPar
   using enum Disturbance;
   switch (disturbance) {
     case power:
-      // With flush.messages=1, several batches are unsynced only while a sync hangs.
-      if (environment_.plan.flushes && victim.running()) {
+      // Where each append is synced, several batches are unsynced only while a sync hangs.
+      if ((environment_.plan.flushes || (environment_.plan.syncs && random_.chance(0.5))) && victim.running()) {
         const Duration hang = up_to(500);
         victim.process().threads_hang_until = environment_.schedule.now() + 2 * hang;
         environment_.run_for(hang);
@@ -103,6 +103,15 @@ void Storm::restart(BrokerMachine& victim, bool cleanly) {
   start();
 }
 
+// Starts the broker soon. Its power may fail again within its first changes, which include those of the replay.
+void Storm::start_with_power_failure(BrokerMachine& victim) {
+  if (random_.chance(0.4)) {
+    victim.disk().changes_until_kill = static_cast<int>(random_.between(1, 60));
+    victim.loses_power_at_kill = true;
+  }
+  later(up_to(3000), [&victim] { victim.start(); });
+}
+
 bool Storm::disturb_process(Disturbance disturbance, BrokerMachine& victim) {
   if (!victim.running()) return false;
   if (disturbance == Disturbance::pause) {
@@ -110,6 +119,10 @@ bool Storm::disturb_process(Disturbance disturbance, BrokerMachine& victim) {
   } else if (disturbance == Disturbance::stop) {
     if (victim.ending()) return false;
     restart(victim, true);
+  } else if (disturbance == Disturbance::power && environment_.plan.syncs_all()) {
+    if (has_risk()) return false;  // as for a kill
+    cut_power_and_check(environment_, cluster_, victim);
+    start_with_power_failure(victim);
   } else if (disturbance == Disturbance::power) {
     if (!risk_unsynced_records(victim)) return false;
     risk_->epoch = cluster_.image()->cluster.broker(NodeId{victim.id()})->epoch;
@@ -187,7 +200,11 @@ bool Storm::administer(Disturbance disturbance, const BrokerMachine& victim, con
           later(up_to(2000), [&admin, id = victim.id(), each] { admin.move(id, each.topic, each.index); });
       }
       return true;
-    case Disturbance::config_change: admin.change_segment_size(); return true;
+    case Disturbance::config_change:
+      admin.change_segment_size();
+      if (environment_.plan.toggles_sync)
+        admin.configure(std::string(events_topic), {{"castellan.sync.enable", random_.chance(0.5) ? "true" : "false"}});
+      return true;
     case Disturbance::delete_records: admin.delete_records(); return true;
     default:
       for (auto requests = random_.between(1, 40); requests > 0; --requests)

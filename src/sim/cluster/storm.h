@@ -29,6 +29,7 @@ class Storm {
  private:
   // False if that is not possible now.
   bool begin(Disturbance disturbance, BrokerMachine& victim, const TopicPartition& partition);
+  void start_with_power_failure(BrokerMachine& victim);
   bool disturb_process(Disturbance disturbance, BrokerMachine& victim);
   bool disturb_controllers(Disturbance disturbance);
   void partition_network(const BrokerMachine& victim);

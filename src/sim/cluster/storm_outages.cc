@@ -111,18 +111,23 @@ bool Storm::restore_old_controllers(BrokerMachine& victim) {
   return true;
 }
 
-// A power failure takes committed records from every replica that has not synced them. Without flush.messages=1 only
-// one broker may therefore lose power, and the others are killed.
+// A power failure takes committed records from every replica that has not synced them. If a topic opts out, only one
+// broker may therefore lose power, and the others are killed.
 bool Storm::crash_all(BrokerMachine& victim) {
   if (!risk_whole_disk(victim)) return false;
   const Plan& plan = environment_.plan;
   const bool has_second_copy = plan.min_isr >= 2;
+  const bool all_lose_power = plan.flushes || plan.syncs_all();
   for_each_broker([&](BrokerMachine& broker) {
-    if (plan.flushes || (&broker == &victim && has_second_copy)) cut_power_and_check(environment_, cluster_, broker);
+    if (all_lose_power || (&broker == &victim && has_second_copy)) cut_power_and_check(environment_, cluster_, broker);
     else broker.kill();
   });
   if (has_second_copy && random_.chance(0.7) && !victim.running()) install_new_disk(victim);
-  start_brokers_late();
+  if (plan.syncs_all() && random_.chance(0.5)) {
+    for (const auto& broker : cluster_.brokers) start_with_power_failure(*broker);
+  } else {
+    start_brokers_late();
+  }
   if (random_.chance(0.3)) return true;  // the controllers have a power supply of their own
   for (const auto& controller : cluster_.controllers) {
     if (controller->running()) controller->node().crash(&random_);

@@ -62,7 +62,8 @@ void Scene::take_down(BrokerMachine& broker) {
     broker.stop([] {});
     if (environment_.run_until([&] { return !broker.running(); }, std::chrono::seconds(2))) return;
   }
-  if (environment_.plan.flushes && random_.chance(0.5)) cut_power_and_check(environment_, cluster_, broker);
+  if ((environment_.plan.flushes || environment_.plan.syncs_all()) && random_.chance(0.5))
+    cut_power_and_check(environment_, cluster_, broker);
   else broker.kill();
 }
 

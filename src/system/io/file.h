@@ -69,6 +69,7 @@ enum class OpenMode {
   read_write,   // must exist
   create,       // made empty when absent
   create_new,   // must not exist
+  direct,       // must exist; for writes of whole blocks (system/io/aligned_bytes.h) that are each synced at once
 };
 
 struct DirectoryEntry {

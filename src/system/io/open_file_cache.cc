@@ -154,6 +154,8 @@ bool OpenFileCache::is_closed(const File& file) {
 }
 
 Result<std::unique_ptr<File>> OpenFileCache::open(const std::string& path, OpenMode mode) {
+  // A close would lose the mode. Only a few files have it.
+  if (mode == OpenMode::direct) return table_->with_descriptor([&] { return below().open(path, mode); });
   const Protection protection = protection_of_ ? protection_of_(path) : Protection{};
   TRY(auto entry, table_->open(path, mode, protection.stays_open_until_synced));
   return std::make_unique<CachedFile>(std::move(entry), protection.verify);

@@ -140,7 +140,8 @@ void WriteBehindFiles::finish_groups() {
 
 Result<std::unique_ptr<File>> WriteBehindFiles::open(const std::string& path, OpenMode mode) {
   ChangeQueue* queue = queue_of(path);
-  if (!queue) return below().open(path, mode);
+  // No loop uses a direct file, and its writes depend on no deferred change.
+  if (!queue || mode == OpenMode::direct) return below().open(path, mode);
   auto file = std::make_shared<QueuedFile>();
   file->path = path;
   if (defers()) {

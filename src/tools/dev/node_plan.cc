@@ -135,6 +135,8 @@ Result<void> parse_settings(LocalNode& node, const io::FileSystem& files) {
 Result<void> configure_node(const Options& options, const std::string& folder, LocalNode& node,
                             const io::FileSystem& files) {
   if (options.has_tiered_storage) node.settings = with_tiered_storage(node.settings, io::join(folder, "bucket"));
+  // Nobody starts the node again on a temporary folder.
+  if (options.data_folder.empty()) node.settings += "castellan.log.sync.enable=false\n";
   node.overrides = options.overrides;
   TRY_VOID(parse_settings(node, files));
   return check_own_directories(node, files);

@@ -22,8 +22,9 @@ struct DiskPool {
 // In the order of DiskWork. Each user of the background threads has one task at a time, so none queues behind another.
 constexpr std::array disk_pools = {
     DiskPool{DiskWork::required_sync, "flush", max_required_syncs},
+    DiskPool{DiskWork::journal, "journal", 1},
     DiskPool{DiskWork::checkpoint, "checkpoint", 1},
-    DiskPool{DiskWork::background_sync, "background", 4},
+    DiskPool{DiskWork::background_sync, "background", 5},
     DiskPool{DiskWork::removal, "remover", 4},  // The discard of each freed block may wait for the disk.
     DiskPool{DiskWork::cold_read, "reader", max_cold_reads},
 };

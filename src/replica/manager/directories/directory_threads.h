@@ -19,8 +19,9 @@ namespace castellan::store {
 
 enum class DiskWork : uint8_t {
   required_sync,    // a request waits for it
+  journal,          // likewise
   checkpoint,       // a request may wait for it
-  background_sync,  // syncs rolled segments, new folders and moves, and does the write-back
+  background_sync,  // syncs logs, new folders and moves, and does the write-back and the journal's upkeep
   removal,
   cold_read,
 };

@@ -29,7 +29,7 @@ std::string absolute_path_of(const std::string& path) {
 
 }  // namespace
 
-Result<void> LogDirectories::open() {
+void LogDirectories::open() {
   std::optional<int64_t> epoch;
   bool all_clean = true;
   std::set<std::string> seen;
@@ -64,10 +64,6 @@ Result<void> LogDirectories::open() {
     if (auto begun = directory.state->begin(); !begun) set_offline(directory, begun.error().message);
   }
   if (all_clean && epoch) previous_broker_epoch_ = *epoch;
-  if (!roomiest()) {
-    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "none of log.dirs can be used: {}: {}", directories_.front()->path, directories_.front()->offline_reason);
-  }
-  return {};
 }
 
 LogDirectories::Directory* LogDirectories::by_id(DirectoryId id) {

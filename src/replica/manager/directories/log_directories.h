@@ -41,8 +41,8 @@ class LogDirectories {
 
   explicit LogDirectories(Context& context) : context_(context) {}
 
-  // Reads every directory. An error when none is left.
-  Result<void> open();
+  // Reads every directory. One that cannot be read is offline.
+  void open();
 
   std::vector<std::unique_ptr<Directory>>& all() { return directories_; }
   Directory* by_id(DirectoryId id);

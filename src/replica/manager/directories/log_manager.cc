@@ -26,12 +26,21 @@ LogManager::LogManager(Context& context, OnFailed on_failed)
       on_failed_(std::move(on_failed)),
       directories_(context),
       checkpoints_(context, directories_),
+      journals_(context, directories_),
       remover_(context),
       kept_(context.files),
       strays_(context, directories_, remover_, kept_),
       new_folders_(context, directories_, checkpoints_),
       write_back_(context) {
-  checkpoints_.on_failed = new_folders_.on_failed = on_failed_;
+  checkpoints_.on_failed = journals_.on_failed = new_folders_.on_failed = on_failed_;
+}
+
+Result<void> LogManager::open() {
+  directories_.open();
+  journals_.open();
+  if (directories_.roomiest() != nullptr) return {};
+  const Directory& first = *directories_.all().front();
+  return fail(ErrorCode::KAFKA_STORAGE_ERROR, "none of log.dirs can be used: {}: {}", first.path, first.offline_reason);
 }
 
 unsigned LogManager::checkpoints_before_append(const Partition& partition) {
@@ -84,6 +93,9 @@ void LogManager::close(Directory& directory, std::optional<int64_t> broker_epoch
   keep(directory.state->write_recovery_points());
   keep(directory.state->write_log_starts());
   keep(directory.state->write_high_watermarks());
+  // A journal that stays has only records that the logs have too.
+  if (const auto removed = broker_epoch ? journals_.of(directory.path)->remove_if_empty() : Result<void>{}; !removed)
+    logging::server.warn("{}", removed.error().message);
   if (broker_epoch) keep(directory.state->end(*broker_epoch));
 }
 

@@ -17,6 +17,7 @@
 
 #include "replica/manager/directories/checkpoints.h"
 #include "replica/manager/directories/file_remover.h"
+#include "replica/manager/directories/journals.h"
 #include "replica/manager/directories/log_directories.h"
 #include "replica/manager/directories/new_folders.h"
 #include "replica/manager/directories/strays.h"
@@ -32,10 +33,14 @@ class LogManager {
   using OnFailed = std::function<void(Directory& directory, const Error& error)>;
   LogManager(Context& context, OnFailed on_failed);
 
+  // Reads every directory and its journal. Returns an error when none is left.
+  Result<void> open();
+
   LogDirectories& directories() { return directories_; }
   const LogDirectories& directories() const { return directories_; }
   Checkpoints& checkpoints() { return checkpoints_; }
   FileRemover& file_remover() { return remover_; }
+  Journals& journals() { return journals_; }
   KeptRecords& kept_records() { return kept_; }
   Strays& strays() { return strays_; }
   WriteBack& write_back() { return write_back_; }
@@ -114,6 +119,7 @@ class LogManager {
   OnFailed on_failed_;
   LogDirectories directories_;
   Checkpoints checkpoints_;
+  Journals journals_;
   FileRemover remover_;
   KeptRecords kept_;
   Strays strays_;

@@ -38,6 +38,7 @@ void LogManager::set_folders_aside(const Partition& partition, const std::string
 }
 
 void LogManager::delete_folders(const Partition& partition, bool may_be_anywhere, int64_t bytes) {
+  journals_.cut(partition.id(), 0);
   if (partition.replica().folder() == FolderState::absent) {
     --directories_.by_path(partition.directory())->partitions;
     return;

@@ -35,7 +35,10 @@ void LogManager::look_at_folder(const std::string& directory_path, const log::Pa
     unfinished_moves_[folder.partition] = directory_path;
     return remove_later(*directory, {path}, 0);
   }
-  if (folder.kind == log::FolderKind::stray) return strays_.add(*directory, folder.partition, path);
+  if (folder.kind == log::FolderKind::stray) {
+    journals_.copy_to_stray(path, folder.partition.partition);
+    return strays_.add(*directory, folder.partition, path);
+  }
   auto id = log::read_partition_metadata(files, path);
   const auto* topic = id && *id ? topics.topic(**id) : topics.by_name(folder.partition.topic);
   const auto* metadata = topic ? topic->partition(folder.partition.partition) : nullptr;
@@ -95,7 +98,8 @@ bool LogManager::promote(Directory& directory, const log::PartitionFolder& futur
 }
 
 void LogManager::set_aside(Directory& directory, const log::TopicPartition& name, const std::string& why) {
-  strays_.set_aside(directory, name, why);
+  const std::string folder = directory.state->folder_path(name);
+  journals_.copy_to_stray(strays_.set_aside(directory, name, why).value_or(folder), name.partition);
   renamed_in_.insert(directory.path);
 }
 
@@ -134,6 +138,7 @@ void LogManager::carry_entries_over(const Partition& partition, Directory& direc
 }
 
 void LogManager::forget_departed(const std::function<const Partition*(const TopicIdPartition&)>& hosted) {
+  journals_.finish_start();
   for (auto& directory : directories_.all()) {
     if (!directory->online()) continue;
     log::LogDirectory& state = *directory->state;

@@ -25,13 +25,16 @@ void log_kept_stray(const std::string& path) {
 
 }  // namespace
 
-void Strays::set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& why) {
+std::optional<std::string> Strays::set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name,
+                                             const std::string& why) {
   const auto path = directory.state->folder_path(name);
   const auto stray = io::join(directory.path, log::folder_name(name, log::FolderKind::stray, context_.prng.uuid()));
   logging::server.warn("{} {}; it is set aside as {}", path, why, stray);
-  if (const auto renamed = context_.files.rename(path, stray); renamed) add(directory, name, stray);
+  const auto renamed = context_.files.rename(path, stray);
+  if (renamed) add(directory, name, stray);
   else logging::server.error("{}", renamed.error().message);
   directory.state->forget(name);
+  return renamed ? std::optional(stray) : std::nullopt;
 }
 
 void Strays::add(const LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& path) {

@@ -24,7 +24,9 @@ class Strays {
       : context_(context), directories_(directories), remover_(remover), kept_(kept) {}
 
   // Renames a live folder. The caller syncs the directory.
-  void set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& why);
+  // Returns its new path, or nothing if the rename has failed.
+  std::optional<std::string> set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name,
+                                       const std::string& why);
   // Records a folder that has the suffix already.
   void add(const LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& path);
   // Returns the paths of those in the online directories that have this name and topic id, and may have records.

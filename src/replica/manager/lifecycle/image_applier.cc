@@ -94,6 +94,7 @@ void ImageApplier::run(const image_step::AwaitRecoveries& /*step*/) { wait_ = Re
 
 void ImageApplier::run(const image_step::FinishStart& /*step*/) {
   partitions_.opener().finish_start();
+  partitions_.journal_pacer().start();
   if (context_.write_behind) partitions_.start_write_behind();
 }
 

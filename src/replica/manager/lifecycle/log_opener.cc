@@ -142,6 +142,7 @@ void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDi
     logging::server.info("{} is online again", partition.name());
     context_.metrics.log_recoveries.add();
   }
+  partitions_.flusher().on_opened(partition, directory.state->clean_shutdown() && !has_started());
   partitions_.collect_removals(partition);
   partitions_.note_damage(partition);
   partitions_.lower_checkpoints(partition);
@@ -183,7 +184,7 @@ Result<void> LogOpener::open(Partition& partition, FoundReplica found, const ima
   if (has_started() && is_relied_on(context_.node_id, metadata))
     partition.reopening()->expected_end = options.recovery_point;
   std::unique_ptr<log::Log> opened;
-  if (options.clean_shutdown) {
+  if (options.clean_shutdown && !logs_.journals().has_entries(partition.id())) {
     TRY(opened,
         open_folder(*partition.reopening(), context_.files, directory.state->folder_path(partition.topic_partition()),
                     partitions_.log_config_of(partition), std::move(found.listing)));

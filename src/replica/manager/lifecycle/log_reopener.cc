@@ -197,8 +197,10 @@ bool LogReopener::on_end_lost(Partition& partition, const log::Log& log) {
     partitions_.resignations().update(partition);
     return false;
   }
-  // With flush.messages=1 it has acknowledged only what was on disk, and so may lead again like any other replica.
-  if (sync_failed && before->config().flush_messages == 1 && log.log_end_offset() >= before->recovery_point()) {
+  // A replica that has reported only what was on disk may lead again like any other.
+  const bool flushes_each = sync_failed && before->config().flush_messages == 1;
+  const auto promised_end = flushes_each ? before->recovery_point() : partition.promised_end();
+  if (sync_failed && promised_end && log.log_end_offset() >= *promised_end) {
     partition.step(Replica::LossAccepted{});
     partition.step(Replica::WriteRefused{});
   }
@@ -235,8 +237,9 @@ bool LogReopener::on_reopened(Partition& partition, std::unique_ptr<log::Log> lo
 void LogReopener::resume_serving(Partition& partition) {
   const Now now = context_.now();
   log::Log& log = *partition.log();
-  // What flush.messages asks for may not be on disk: it is not committed before it is.
+  // Records that must be on disk may not be yet, and are not committed before they are.
   (void)partition.state().reopen(now.monotonic, log.high_watermark(), log.high_watermark());
+  partitions_.flusher().require_durable(partition);
   partitions_.flusher().flush_if_due(partition);
   if (log.has_unsynced_change()) partitions_.flusher().flush(partition);
   partitions_.act(partition, partition.state().reopen(now.monotonic, log.log_end_offset(), log.high_watermark()));

@@ -50,6 +50,7 @@ void ReplicaUpdates::apply_config(Partition& partition) {
     last_config_ = {std::move(source), config::topic_config(server, settings)};
     // Their readers do not use the remote tier, and Apache Kafka ignores the setting for them too.
     if (partition.is_internal() || partition.topic() == remote_log_metadata_topic) last_config_.config.remote = {};
+    if (partition.is_internal()) last_config_.config.sync_enable = server.values.boolean("castellan.log.sync.enable");
     // The controller cannot check a broker's default. The cleaner would drop the markers of remote transactions.
     if (last_config_.config.remote.is_enabled) last_config_.config.compact = false;
     if (partition.topic() == remote_log_metadata_topic) protect_catalog(last_config_.config, settings);
@@ -59,11 +60,12 @@ void ReplicaUpdates::apply_config(Partition& partition) {
     }
   }
   const auto traits = [&config = partition.config(), &partition] {
-    return std::tuple(config.compact, partition.syncs_appends(), config.remote.is_enabled, config.remote.copies(),
+    return std::tuple(config.compact, partition.flushes_appends(), config.remote.is_enabled, config.remote.copies(),
                       config.remote.deletes_on_disable);
   };
   const auto traits_before = traits();
   partition.set_config(last_config_.config, server.values.integer("producer.id.expiration.ms"));
+  partitions_.synced_topics().review(partition);
   if (traits() != traits_before) {
     partition.waiting.look();  // compaction may be due
     listener_.on_reconfigured(partition);
@@ -128,6 +130,8 @@ void ReplicaUpdates::apply_metadata(Partition& partition, const image::Partition
     const auto* broker = context_.image().cluster.broker(tried.first);
     return !broker || broker->epoch.value != tried.second.broker_epoch;
   });
+  // A start may have found records in the page cache only, and a follower that was catching up has not synced its own.
+  if (!partition.offline()) partitions_.flusher().require_durable(partition);
   auto effects = partition.set_metadata(context_.now().monotonic, metadata, context_.image().cluster);
   const bool leads = partition.leads();
   const bool new_epoch = epoch_before != partition.leader_epoch();

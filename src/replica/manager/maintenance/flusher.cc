@@ -29,6 +29,17 @@ bool has_rolled_since_flush(const log::Log& log) {
 
 }  // namespace
 
+Flusher::Flusher(Context& context, ReplicaManager& partitions, ReplicaListener& listener)
+    : context_(context), partitions_(partitions), listener_(listener) {
+  Journals& journals = partitions.logs().journals();
+  journals.on_written = std::bind_front(&Flusher::on_journal_written, this);
+  journals.on_not_written = std::bind_front(&Flusher::on_journal_failed, this);
+}
+
+bool Flusher::needs_start(const Partition& partition) {
+  return partition.awaits_sync() || (partition.awaits_durable_end() && partition.flush_.progress.needs_flush());
+}
+
 // After a move, the rename of the old folder must be done too, or the next start would use that folder.
 bool Flusher::has_deferred_writes(const Partition& partition) const {
   const LogDirectories& directories = partitions_.directories();
@@ -38,8 +49,11 @@ bool Flusher::has_deferred_writes(const Partition& partition) const {
 
 void Flusher::require_flush(Partition& partition) {
   // A lower limit has no effects.
-  if (!partition.awaits_flush())
-    partition.state().limit_high_watermark(context_.clock.monotonic(), partition.state().log_end());
+  if (!partition.awaits_flush()) {
+    const int64_t durable_end = partition.is_synced() ? partition.durable_end() : INT64_MAX;
+    partition.state().limit_high_watermark(context_.clock.monotonic(),
+                                           std::min(partition.state().log_end(), durable_end));
+  }
   partition.flush_.required = partition.log()->log_end_offset();
   start(partition);
 }
@@ -55,7 +69,7 @@ void Flusher::flush_if_due(Partition& partition) {
   log::Log& log = *partition.log();
   if (log.flush_due(context_.clock.wall(), partition.flush_.required) || has_deferred_writes(partition)) {
     require_flush(partition);
-  } else if (partition.flush_.failed && partition.awaits_sync() && !planted(Fault::failed_flush_not_retried)) {
+  } else if (partition.flush_.failed && needs_start(partition) && !planted(Fault::failed_flush_not_retried)) {
     start(partition);  // a producer's retry does not sit out the backoff
   } else if (has_rolled_since_flush(log) && !partition.is_flushing()) {
     flush(partition);
@@ -66,7 +80,7 @@ void Flusher::pass_to_reactor_0(Partition& partition) {
   if (std::exchange(partition.flush_.posted, true)) return;
   partitions_.post(partition, [this](Partition& same) {
     same.flush_.posted = false;
-    if (same.awaits_sync()) start(same);
+    if (needs_start(same)) start(same);
     else if ((needs_background_flush(*same.log()) || has_rolled_since_flush(*same.log())) && !same.is_flushing())
       flush(same);
   });
@@ -81,6 +95,10 @@ void Flusher::flush(Partition& partition) {
   Queues& queues = queues_[partition.directory()];
   queues.background.push_back(partition.id());
   start_next_in_background(queues);
+}
+
+void Flusher::flush_now(Partition& partition) {
+  if (!partition.flush_.failed && !partition.is_flushing()) start(partition);
 }
 
 void Flusher::flush_manifest(Partition& partition) {
@@ -105,7 +123,12 @@ void Flusher::start_next_in_background(Queues& queues) {
 }
 
 void Flusher::on_truncated(Partition& partition) {
-  partition.flush_.required = std::min(partition.flush_.required, partition.log()->log_end_offset());
+  const int64_t end = partition.log()->log_end_offset();
+  partition.flush_.required = std::min(partition.flush_.required, end);
+  partition.flush_.progress.on_truncated(end);
+  partition.unsynced_end_ = std::min(partition.unsynced_end_, end);
+  partitions_.logs().journals().cut(partition.id(), end);
+  require_durable(partition);  // The log may have restarted at a higher offset.
   limit_high_watermark(partition);
 }
 
@@ -121,7 +144,7 @@ void Flusher::release(const TopicIdPartition& id) {
     partition->waiting.look();
     listener_.on_flushed(*partition);
   }
-  if (partition->awaits_sync()) return start(*partition);
+  if (needs_start(*partition)) return start(*partition);
   if (!partition->flush_.again && !needs_background_flush(*partition->log())) return;
   partition->flush_.failed = false;
   flush(*partition);
@@ -142,9 +165,9 @@ void Flusher::start(Partition& partition, bool in_background) {
   ++(in_background ? queues.background_in_flight : queues.required_in_flight);
   partition.flush_.in_flight = id.number;
   partition.flush_.failed = false;
-  const auto* directory = partitions_.directories().by_path(partition.directory());
-  const bool new_folder = !directory->state->made(partition.id().topic, partition.index());
+  const bool new_folder = !partition.flush_.has_folder;
   auto task = std::make_shared<log::FlushTask>(partition.log()->begin_flush());
+  partition.flush_.progress.on_flush_begun(task->offset());
   io::Workers& workers =
       context_.workers_for(partition.directory(), in_background ? DiskWork::background_sync : DiskWork::required_sync);
   workers.run([this, &loop = context_.loop, &files = context_.files, &queues, id, task, new_folder, in_background,
@@ -169,8 +192,11 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
   auto* partition = partitions_.find_by_log_id(log);
   if (!partition) return;
   partition->flush_.in_flight = 0;
+  partition->flush_.has_folder |= result.has_value();
+  const bool has_records = partition->log()->finish_flush(task, result);
+  partition->flush_.progress.on_flush_ended(has_records && partition->flush_.has_folder);
   if (result) {
-    partition->log()->finish_flush(task);
+    partitions_.logs().journals().release(partition->id(), partition->flushed_end());
     partition->flush_.backoff = {};
     if (partition->flush_.copy_end >= 0 && partition->flushed_end() >= partition->flush_.copy_end) {
       partition->flush_.copy_end = -1;
@@ -178,12 +204,12 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
     }
     limit_high_watermark(*partition);
     const bool has_rolled = has_rolled_since_flush(*partition->log());
-    if (partition->awaits_sync()) start(*partition);
+    if (needs_start(*partition)) start(*partition);
     else if (std::exchange(partition->flush_.again, false) || has_rolled) flush(*partition);
   } else {
-    partition->log()->finish_flush(task, result);
     partition->flush_.failed = true;
-    if (partition->awaits_sync()) {
+    limit_high_watermark(*partition);
+    if (partition->depends_on_flush()) {
       partitions_.on_append_error(*partition, result.error());
     } else if (result.error().code == ErrorCode::CORRUPT_MESSAGE) {
       // A lost write looks like any other damage, and the repair replaces both. No acknowledgement rests on this sync.
@@ -207,7 +233,7 @@ void Flusher::retry_later(Partition& partition) {
   partition.flush_.retry_at = due;
   const auto retry = [this, due](Partition& same) {
     if (!same.flush_.failed || same.flush_.retry_at != due) return;
-    if (same.awaits_sync()) return start(same);
+    if (needs_start(same)) return start(same);
     same.flush_.failed = false;
     flush(same);
   };
@@ -216,7 +242,8 @@ void Flusher::retry_later(Partition& partition) {
 
 void Flusher::limit_high_watermark(Partition& partition) {
   const int64_t limit =
-      std::min(partition.awaits_sync() ? partition.flushed_end() : INT64_MAX, partition.flush_.unwritten_from);
+      std::min({partition.awaits_sync() ? partition.flushed_end() : INT64_MAX,
+                partition.is_synced() ? partition.durable_end() : INT64_MAX, partition.flush_.unwritten_from});
   partitions_.act(partition, partition.state().limit_high_watermark(context_.clock.monotonic(), limit));
 }
 
@@ -224,7 +251,7 @@ void Flusher::limit_high_watermark(Partition& partition) {
 
 // The other replicas have reasons of their own to wait for a flush, or must learn at once whether they can write.
 bool Flusher::can_group_writes(const Partition& partition) const {
-  return !partition.syncs_appends() && !partition.awaits_sync() && partition.flush_.holds == 0 &&
+  return !partition.flushes_appends() && !partition.awaits_sync() && partition.flush_.holds == 0 &&
          partition.replica().is_healthy() && !partition.appends_on_reactor_0() &&
          !partition.is_being_added(context_.node_id);
 }

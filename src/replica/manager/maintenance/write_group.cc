@@ -3,6 +3,7 @@
 
 #include "replica/manager/maintenance/write_group.h"
 
+#include "log/journal/journal.h"
 #include "replica/manager/maintenance/flusher.h"
 #include "system/io/write_behind_files.h"
 
@@ -23,7 +24,19 @@ void WriteGroup::add(Partition& partition, int64_t first_offset, uint64_t number
   });
 }
 
+void WriteGroup::add_to_journal(Partition& partition, BytesView batches, const log::AppendResult& appended) {
+  log::Journal* journal = flusher_.add_to_journal(partition, batches, appended);
+  if (journal == nullptr || std::ranges::contains(journals_, journal)) return;
+  journals_.push_back(journal);
+  if (journals_.size() == 1) partitions_.context().loop.defer_behind_input([this] { start_journals(); });
+}
+
+void WriteGroup::start_journals() {
+  for (log::Journal* journal : std::exchange(journals_, {})) journal->start_writing();
+}
+
 void WriteGroup::finish() {
+  start_journals();
   if (members_.empty()) return;
   partitions_.context().write_behind->finish_groups();
   for (const TopicIdPartition& id : std::exchange(members_, {})) {

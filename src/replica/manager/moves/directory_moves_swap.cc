@@ -3,6 +3,7 @@
 
 // The last steps of a move: the copy becomes durable, gets the partition's name, and takes over.
 
+#include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
 #include "log/directory/partition_metadata.h"
 #include "replica/manager/context.h"
@@ -99,8 +100,11 @@ Result<void> DirectoryMoves::swap_when_ready(Partition& partition, Move& move) {
   // Deferred writes of the copy would not even survive the end of this process.
   const bool is_written =
       move.log->recovery_point() >= move.log->log_end_offset() || !partitions_.directories().is_behind(move.directory);
-  if (is_written && move.log->recovery_point() >= original.recovery_point()) return swap(partition, move);
-  // With flush.messages the original would be ahead again after each flush of the copy.
+  const int64_t on_disk =
+      planted(Fault::move_compares_recovery_points) ? original.recovery_point() : partition.durable_end();
+  if (is_written && move.log->recovery_point() >= std::max(on_disk, original.recovery_point()))
+    return swap(partition, move);
+  // An original that syncs would be ahead again after each flush of the copy.
   Flusher::hold(partition);
   run_flush(move, move.log->begin_flush(),
             [this, id = move.id, next = then(move, &DirectoryMoves::swap_when_ready)](const Result<void>& flushed) {

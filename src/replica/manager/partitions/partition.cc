@@ -32,7 +32,7 @@ std::optional<ErrorCode> Partition::check_replicated(int32_t leader_epoch, int64
   // Who led, lost it and leads again may have lost the records too. A new epoch of the same leader changes nothing.
   if (check_leader(-1) != ErrorCode::NONE || leader_epoch < state_.leads_since())
     return planted(Fault::acks_all_without_leadership) ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
-  if (flush_.failed && awaits_sync(end_offset)) return ErrorCode::KAFKA_STORAGE_ERROR;
+  if (flush_.failed && depends_on_flush(end_offset)) return ErrorCode::KAFKA_STORAGE_ERROR;
   return state_.check_replicated(end_offset);
 }
 
@@ -68,7 +68,7 @@ partition::ReplicaActions Partition::step(const Replica::Event& event) {
 
 partition::ReplicaActions Partition::set_log(MonotonicTime now, std::unique_ptr<log::Log> log, std::string directory) {
   const int64_t required = log_ ? required_flush_end() : 0;
-  const int64_t flushed_in_old_folder = log_ ? flushed_end() : flush_.flushed_in_old_folder;
+  const int64_t flushed_in_old_folder = log_ ? durable_end() : flush_.flushed_in_old_folder;
   static std::atomic<uint64_t> logs_opened;
   log_number_ = ++logs_opened;
   log_ = std::move(log);
@@ -78,6 +78,15 @@ partition::ReplicaActions Partition::set_log(MonotonicTime now, std::unique_ptr<
   reopening_.reset();
   state_.open(log_->log_end_offset(), log_->high_watermark());
   return step(Replica::Opened{now});
+}
+
+void Partition::set_synced(bool is_synced) {
+  if (is_synced && !is_synced_) unsynced_end_ = state_.log_end();
+  is_synced_ = is_synced;
+}
+
+std::optional<int64_t> Partition::promised_end() const {
+  return is_synced_ ? std::optional(std::max(flush_.progress.durable_end(), unsynced_end_)) : std::nullopt;
 }
 
 bool Partition::may_have_gap() const {

@@ -29,6 +29,7 @@
 #include "replica/manager/topic_metrics.h"
 #include "replica/state/partition_state.h"
 #include "replica/state/replica.h"
+#include "replica/state/sync_progress.h"
 
 namespace castellan::image {
 struct Cluster;
@@ -52,11 +53,13 @@ struct Reopening;
 // What Flusher keeps of a partition.
 struct FlushState {
   int64_t required = 0;  // flush.messages or flush.ms: no record below is acknowledged before it is on disk
+  partition::SyncProgress progress;
   // After a move, a crash brings the old folder back until its new name is on disk. Meanwhile only what was flushed
   // there counts as flushed.
   int64_t flushed_in_old_folder = INT64_MAX;
-  uint64_t in_flight = 0;  // the number of the log whose flush is running
-  bool queued = false;     // for a background flush
+  uint64_t in_flight = 0;   // the number of the log whose flush is running
+  bool has_folder = false;  // The folder's own name and its topic id are on disk.
+  bool queued = false;      // for a background flush
   bool queued_as_required = false;
   bool posted = false;  // another reactor has asked reactor 0 for one
   bool again = false;   // another one was asked for meanwhile
@@ -111,7 +114,7 @@ class Partition {
   void raise_stored_log_start(int64_t offset) { stored_log_start_ = std::max(stored_log_start_, offset); }
   // The next write of the checkpoint stores this offset.
   void limit_stored_log_start(int64_t offset) { stored_log_start_ = std::min(stored_log_start_, offset); }
-  // Records below `end_offset` must be on disk before they are acknowledged, and are not yet.
+  // Records below `end_offset` must be flushed before they are acknowledged, even with acks=1, and are not yet.
   bool awaits_sync(int64_t end_offset = INT64_MAX) const {
     return log_ && std::min(flush_.required, end_offset) > flushed_end();
   }
@@ -121,10 +124,25 @@ class Partition {
   bool awaits_flush(int64_t end_offset = INT64_MAX) const {
     return awaits_write(end_offset) || awaits_sync(end_offset);
   }
+  // Its records are on disk before they are committed or reported to the leader (SyncedTopics).
+  bool is_synced() const { return is_synced_; }
+  // The journal and the log have all records below on disk.
+  int64_t durable_end() const {
+    return std::min(std::max(log_->recovery_point(), flush_.progress.durable_end()), flush_.flushed_in_old_folder);
+  }
+  // For any reason, the log end must not be reported to the leader yet.
+  bool awaits_disk() const { return awaits_flush() || awaits_durable_end(); }
+  bool awaits_only_journal() const { return is_synced_ && !awaits_flush() && flush_.progress.awaits_only_journal(); }
+  // Records below `end_offset` are not committed until a flush that begins or is running has ended.
+  bool depends_on_flush(int64_t end_offset = INT64_MAX) const {
+    return awaits_sync(end_offset) || (awaits_durable_end(end_offset) && !flush_.progress.awaits_only_journal());
+  }
+  // Returns the end of the offsets that others may count on, if all were synced. It stays while the log is offline.
+  std::optional<int64_t> promised_end() const;
   // The caller waits for the end of awaits_flush. Without this call, the end of a write only moves the high watermark.
   void note_flush_waiter() { flush_.has_waiter = true; }
   // Its topic has flush.messages or flush.ms.
-  bool syncs_appends() const { return config_.flush_messages != INT64_MAX || config_.flush_ms != INT64_MAX; }
+  bool flushes_appends() const { return config_.flush_messages != INT64_MAX || config_.flush_ms != INT64_MAX; }
   int64_t flushed_end() const { return std::min(log_->recovery_point(), flush_.flushed_in_old_folder); }
   int64_t required_flush_end() const { return awaits_write() ? log_->log_end_offset() : flush_.required; }
   bool is_flushing() const { return flush_.in_flight == log_number_; }
@@ -191,6 +209,7 @@ class Partition {
   // It is gone: nobody leads here any more.
   void retire(MonotonicTime now);
   void set_config(const config::TopicConfig& config, int64_t producer_id_expiration_ms);
+  void set_synced(bool is_synced);
   void set_throttled(bool as_leader, bool as_follower) { throttled_ = {as_leader, as_follower}; }
 
   // --- what other parts keep here
@@ -225,6 +244,10 @@ class Partition {
   friend class Flusher;         // flush_
   friend class PartitionTable;  // is_in_table_
 
+  bool awaits_durable_end(int64_t end_offset = INT64_MAX) const {
+    return log_ && is_synced_ && std::min(flush_.progress.required_end(), end_offset) > durable_end();
+  }
+
   Replica replica_;  // Invariant: it is serving exactly while there is a log
   FlushState flush_;
   FetchPermit fetch_permit_;
@@ -247,6 +270,8 @@ class Partition {
   partition::PartitionState state_;
   std::optional<MonotonicTime> elected_at_;
   int64_t lost_end_ = 0;
+  bool is_synced_ = false;
+  int64_t unsynced_end_ = 0;  // the log end when is_synced_ was last set
   bool internal_ = false;
   config::TopicConfig config_;
   std::shared_ptr<const record::ProduceRules> rules_;

@@ -41,6 +41,8 @@ OpenedLog open_folder(Reopening& reopening, io::FileSystem& files, const std::st
     options.known_end = reopening.options.known_end;
     options.only_replica = reopening.options.only_replica;
     options.known_damage = reopening.options.known_damage;
+    options.journal = reopening.options.journal;
+    options.journal_end = reopening.log->log_end_offset();
   }
   options.rewrite_unsynced |= reopening.sync_failed;
   options.sync_failed = &reopening.sync_failed;
@@ -85,6 +87,7 @@ void LogRecovery::start(Partition& partition) {
     const bool alone = partition.metadata().replicas().size() < 2 || (isr.size() == 1 && isr[0] == context_.node_id);
     reopening->options.known_end = alone ? before->log_end_offset() : 0;
   }
+  partitions_.logs().journals().add_entries_to(reopening->options, partition);
   reopening->running = true;
   ++running_;
   context_.log_loaders.run([this, &loop = context_.loop, &files = context_.files, id = partition.id(), held = reopening,

@@ -282,7 +282,7 @@ Result<std::unique_ptr<File>> MemoryFileSystem::open(const std::string& path, Op
   if (node && node->directory && mode != OpenMode::create_new) return unexpected(storage_error("open", path, EISDIR));
   if (node && mode == OpenMode::create_new) return unexpected(storage_error("open", path, EEXIST));
   if (!node) {
-    if (mode == OpenMode::read_only || mode == OpenMode::read_write) return unexpected(storage_error("open", path, ENOENT));
+    if (mode != OpenMode::create && mode != OpenMode::create_new) return unexpected(storage_error("open", path, ENOENT));
     TRY(const auto directory, directory_of("open", path));
     node = std::make_shared<Node>();
     node->modified_ms = now_ms_;

@@ -64,7 +64,8 @@ int timed_sync(int (*sync)(int), int fd, metrics::Histogram* seconds) {
 
 class PosixFile final : public File {
  public:
-  PosixFile(Descriptor fd, std::string path, metrics::Histogram* sync_seconds) : fd_(std::move(fd)), path_(std::move(path)), sync_seconds_(sync_seconds) {}
+  PosixFile(Descriptor fd, std::string path, metrics::Histogram* sync_seconds, bool syncs_writes)
+      : fd_(std::move(fd)), path_(std::move(path)), sync_seconds_(sync_seconds), syncs_writes_(syncs_writes) {}
 
   Result<size_t> read_at(uint64_t position, std::span<uint8_t> buffer) const override {
     size_t done = 0;
@@ -136,6 +137,7 @@ class PosixFile final : public File {
   }
 
   Result<void> sync() override {
+    if (syncs_writes_) return {};
     if (timed_sync(::fdatasync, fd_.get(), sync_seconds_) != 0) return failed("sync", path_);
     return {};
   }
@@ -188,6 +190,7 @@ class PosixFile final : public File {
   Descriptor fd_;
   std::string path_;
   metrics::Histogram* sync_seconds_;
+  bool syncs_writes_;
 };
 
 class PosixLock final : public FileLock {
@@ -209,13 +212,16 @@ class PosixFileSystem final : public FileSystem {
       case OpenMode::read_write: break;
       case OpenMode::create: flags |= O_CREAT; break;
       case OpenMode::create_new: flags |= O_CREAT | O_EXCL; break;
+      case OpenMode::direct: flags |= O_DSYNC; break;
     }
     TRY(auto fd, open_descriptor(path, flags));
+    // With both flags, a disk can write past its cache instead of flushing all of it. Some file systems lack O_DIRECT.
+    if (mode == OpenMode::direct) ::fcntl(fd.get(), F_SETFL, O_DIRECT);
     if (fd.get() >= descriptors_) {
       if (mode == OpenMode::create_new) ::unlink(path.c_str());  // or the next attempt would fail for that
       return failed("open", path, EMFILE);
     }
-    return std::make_unique<PosixFile>(std::move(fd), path, sync_seconds_);
+    return std::make_unique<PosixFile>(std::move(fd), path, sync_seconds_, mode == OpenMode::direct);
   }
 
   bool exists(const std::string& path) const override { return ::access(path.c_str(), F_OK) == 0; }

@@ -3,7 +3,9 @@
 
 #include "system/io/posix/volume_limits.h"
 
+#include <linux/magic.h>
 #include <mntent.h>
+#include <sys/vfs.h>
 
 #include <filesystem>
 #include <fstream>
@@ -42,6 +44,11 @@ bool is_free_space_reliable(const std::string& directory, const std::string& pro
   }
   ::endmntent(table);
   return is_reliable;
+}
+
+bool is_in_memory(const std::string& directory) {
+  struct statfs volume{};
+  return ::statfs(directory.c_str(), &volume) == 0 && (volume.f_type == TMPFS_MAGIC || volume.f_type == RAMFS_MAGIC);
 }
 
 }  // namespace castellan::io

@@ -13,5 +13,7 @@
 namespace castellan::io {
 
 bool is_free_space_reliable(const std::string& directory, const std::string& proc = "/proc");
+// Returns whether the directory is in memory, where no sync makes anything survive a power failure.
+bool is_in_memory(const std::string& directory);
 
 }  // namespace castellan::io

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "log/journal/replay.h"
+
+#include "common/base/planted_fault.h"
+#include "log/log.h"
+#include "log/segment.h"
+
+namespace castellan::log {
+
+namespace {
+
+constexpr uint64_t max_moved_entries_bytes = uint64_t{4} << 30;
+
+class JournalReplay {
+ public:
+  JournalReplay(Log& log, const OpenOptions& options) : log_(log), options_(options) {}
+
+  Result<void> replay(const JournalEntry& whole) {
+    TRY_VOID(check_cancelled());
+    const JournalEntry entry = entry_before(whole, options_.journal_end);
+    int32_t preceding_epoch = entry.preceding_epoch;
+    for (BytesView rest = entry.batches; !rest.empty();) {
+      // The bytes may have gone bad since the start. The later batches then lie behind a gap.
+      const auto batch = record::check_batch(rest);
+      if (!batch) return {};
+      TRY_VOID(replay_batch(*batch, std::exchange(preceding_epoch, batch->leader_epoch())));
+      rest = rest.subspan(batch->size());
+    }
+    return {};
+  }
+
+  Result<void> replay_file(const std::string& name) {
+    TRY(const Bytes bytes, log_.folder().files().read_file(log_.folder().path(name), max_moved_entries_bytes));
+    for (BytesView rest = bytes; !rest.empty();) {
+      const auto entry = decode_journal_entry(rest);
+      if (!entry || !has_contiguous_batches(*entry)) {
+        return fail(ErrorCode::KAFKA_STORAGE_ERROR,
+                    "{} is damaged at byte {}. To continue without its records, remove that file",
+                    log_.folder().path(name), bytes.size() - rest.size());
+      }
+      TRY_VOID(replay(*entry));
+      rest = rest.subspan(entry->size());
+    }
+    return {};
+  }
+
+  Result<void> finish() {
+    if (first_appended_ >= 0) {
+      // The log start is stored by itself, and may have been ahead of the segments.
+      TRY_VOID(log_.epoch_file().keep_between(log_.log_start_offset(), INT64_MAX));
+      log_.folder().notice(Notice::Level::debug,
+                           fmt::format("{}: offsets {} to {} were replayed from the journal", log_.folder().directory(),
+                                       first_appended_, log_.log_end_offset() - 1));
+    }
+    TRY_VOID(keep_batches(log_.folder(), conflicts_, Keep::until_removed, options_.now));
+    return keep_batches(log_.folder(), behind_gap_,
+                        options_.is_journal_damaged ? Keep::until_removed : Keep::for_some_days, options_.now);
+  }
+
+ private:
+  Result<void> check_cancelled() const {
+    if (options_.cancelled == nullptr || !*options_.cancelled) return {};
+    return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the replay of {} was cancelled", log_.folder().directory());
+  }
+
+  Result<void> replay_batch(const record::BatchView& batch, int32_t preceding_epoch) {
+    const LeaderEpochCache& epochs = log_.leader_epochs();
+    const int64_t end = log_.log_end_offset();
+    ReplayAction action =
+        decide_replay({.batch_offset = batch.base_offset(),
+                       .batch_epoch = batch.leader_epoch(),
+                       .preceding_epoch = preceding_epoch,
+                       .settled_end = std::max(log_.segments().start_offset(), options_.compacted_end),
+                       .log_end = end,
+                       .log_epoch_at_batch = epochs.epoch_for_offset(batch.base_offset()).value_or(-1),
+                       .log_last_epoch = epochs.epoch_for_offset(end - 1).value_or(-1)});
+    // All that follows a conflict belongs to the same history.
+    if (action == ReplayAction::behind_gap && !conflicts_.empty()) action = ReplayAction::conflict;
+    switch (action) {
+      case ReplayAction::skip: break;
+      case ReplayAction::behind_gap: behind_gap_.append_range(batch.bytes()); break;
+      case ReplayAction::conflict: conflicts_.append_range(batch.bytes()); break;
+      case ReplayAction::append:
+        TRY_VOID(log_.append_as_follower(batch.bytes(), options_.now));
+        if (first_appended_ < 0) first_appended_ = batch.base_offset();
+    }
+    return {};
+  }
+
+  Log& log_;
+  const OpenOptions& options_;
+  int64_t first_appended_ = -1;
+  Bytes behind_gap_;
+  Bytes conflicts_;
+};
+
+}  // namespace
+
+JournalEntry entry_before(JournalEntry entry, int64_t end_offset) {
+  if (entry.end_offset <= end_offset) return entry;
+  record::BatchScanner scanner(entry.batches);
+  entry.end_offset = entry.first_offset;
+  size_t size = 0;
+  while (const auto batch = scanner.next().value_or(std::nullopt)) {
+    if (batch->next_offset() > end_offset) break;
+    entry.end_offset = batch->next_offset();
+    size = scanner.position();
+  }
+  entry.batches = entry.batches.first(size);
+  return entry;
+}
+
+// Two logs that have the same leader epoch at one offset are equal up to it. The first row that fits decides.
+//
+//   the batch begins       also                                              action
+//   behind the log end                                                       behind_gap
+//   at the log end         the log ends in another epoch than precedes it    conflict
+//   at the log end                                                           append
+//   below the log end      and below settled_end                             skip
+//   below the log end      the log has another epoch there                   conflict
+//   below the log end                                                        skip
+ReplayAction decide_replay(const ReplayFacts& facts) {
+  const auto differ = [](int32_t left, int32_t right) {
+    return left >= 0 && right >= 0 && left != right && !planted(Fault::journal_replay_ignores_epoch);
+  };
+  if (facts.batch_offset > facts.log_end) return ReplayAction::behind_gap;
+  if (facts.batch_offset == facts.log_end)
+    return differ(facts.preceding_epoch, facts.log_last_epoch) ? ReplayAction::conflict : ReplayAction::append;
+  if (facts.batch_offset < facts.settled_end) return ReplayAction::skip;
+  return differ(facts.batch_epoch, facts.log_epoch_at_batch) ? ReplayAction::conflict : ReplayAction::skip;
+}
+
+Result<void> replay_journal(Log& log, std::span<const std::string> moved, const OpenOptions& options) {
+  JournalReplay replay(log, options);
+  for (const std::string& name : moved) TRY_VOID(replay.replay_file(name));
+  if (options.journal) TRY_VOID(options.journal([&replay](const JournalEntry& entry) { return replay.replay(entry); }));
+  return replay.finish();
+}
+
+Result<void> move_entries_to_folder(io::FileSystem& files, const std::string& folder, const ReadEntries& read) {
+  Bytes bytes;
+  int64_t first_offset = 0;
+  TRY_VOID(read([&](const JournalEntry& entry) -> Result<void> {
+    if (bytes.empty()) first_offset = entry.first_offset;
+    if (!entry.batches.empty()) append_journal_entry(bytes, entry);
+    return {};
+  }));
+  if (bytes.empty()) return {};
+  return files.replace_file(io::join(folder, segment_file_name(first_offset, moved_entries_suffix)), bytes);
+}
+
+}  // namespace castellan::log
