@@ -269,6 +269,7 @@ void Broker::on_applied(const std::function<void()>& applied) {
   applied_offset_ = image().last_offset;
   lease_->on_image();
   if (following_) lifecycle_->on_image();
+  else lifecycle_->on_image_before_registration();
   // A broker in a controlled shutdown waits until all others have read the last of its changes, which may be in any image.
   const auto is_leaving = [](const auto& entry) { return entry.value.in_controlled_shutdown && !entry.value.fenced; };
   if (std::ranges::any_of(image().cluster.brokers, is_leaving)) lifecycle_->hurry();

@@ -132,6 +132,8 @@ struct Options {
   std::function<Result<void>(const config::ConfigMap& before, const config::ConfigMap& after)> check_settings;
   // The quotas of clients are others now. On its loop.
   std::function<void(const image::Image&, const config::ServerConfig&)> quotas_changed;
+  // The registration is refused, because an earlier process of this broker may still run. On its loop.
+  std::function<void()> registration_is_duplicate;
   // A stopping broker has sent its last response. It closes its logs after `closed` is called. Both run on its loop.
   std::function<void(std::function<void()> closed)> close_connections;
   // The node's authorizer, asked for with each image. Without it, where one is configured, only super users pass.

@@ -44,7 +44,10 @@ class Broker::ReplicaEvents final : public store::ReplicaListener {
     broker_.replication_->isr_changes().ask(partition.id(), wanted);
   }
 
-  void on_online(Partition& partition) override { broker_.moves_->on_reopened(partition); }
+  void on_online(Partition& partition) override {
+    broker_.moves_->on_reopened(partition);
+    broker_.lifecycle_->on_log_online(partition.id());
+  }
   void on_removed(const TopicIdPartition& id) override {
     broker_.moves_->on_removed(id);
     broker_.compaction_->try_again(id);

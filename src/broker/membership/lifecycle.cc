@@ -183,6 +183,12 @@ void Lifecycle::on_image() {
   else if (log_reporter_.has_unsent() && attempts_ == 0) hurry();  // after a failure the retry has them
 }
 
+void Lifecycle::on_log_online(const TopicIdPartition& id) {
+  log_reporter_.repeat(id);
+  const bool sends_reports = state_ == State::unfencing || state_ == State::running;
+  if (sends_reports && log_reporter_.has_unsent() && !in_flight_ && attempts_ == 0) again_in({});
+}
+
 // The heartbeat's response can overtake the metadata. Clients that wait for the listeners would then get a Metadata response
 // without this broker, or without any. librdkafka closes the connections to missing brokers, and can hang when it does.
 void Lifecycle::announce_if_listed() {

@@ -43,6 +43,10 @@ class Lifecycle {
   void start(std::function<void()> ready, std::function<void(std::string)> failed);
   // A newer image is applied: its logs are open.
   void on_image();
+  // A newer image lacks this process's registration. It may show that the earlier process is fenced.
+  void on_image_before_registration();
+  // A log that was offline is open. An election may be waiting for its report.
+  void on_log_online(const TopicIdPartition& id);
   // The broker has other endpoints now. It registers them with the same incarnation, so it keeps its epoch and its partitions.
   void advertise(std::vector<config::Listener> listeners);
   // The quorum has another leader, which has none of this broker's log reports.
@@ -94,6 +98,7 @@ class Lifecycle {
   bool in_flight_ = false;
   bool was_ready_ = false;
   bool hurry_ = false;
+  bool waits_for_predecessor_ = false;  // A registration was refused as a duplicate, and no image has ended that yet.
   std::atomic<bool> fenced_ = false;
   Offset replaced_registration_{-1};  // by registering again; the metadata shows that a moment later
   int attempts_ = 0;

@@ -41,6 +41,14 @@ void Lifecycle::advertise(std::vector<config::Listener> listeners) {
   hurry();
 }
 
+void Lifecycle::on_image_before_registration() {
+  const auto* predecessor = broker_.image().cluster.broker(broker_.node_id());
+  if (!waits_for_predecessor_ || state_ != State::registering || !predecessor || !predecessor->fenced) return;
+  waits_for_predecessor_ = false;
+  attempts_ = 0;
+  if (!in_flight_) again_in({});
+}
+
 void Lifecycle::register_as(IncarnationId incarnation) {
   incarnation_ = incarnation;
   broker_.context().broker_epoch = -1;
@@ -117,6 +125,12 @@ void Lifecycle::on_registered(const Result<wire::BrokerRegistrationResponse>& re
     return heartbeat();
   }
   if (state_ != State::registering) return retry();  // with a heartbeat
+  const bool is_duplicate = response && ErrorCode{response->error_code} == ErrorCode::DUPLICATE_BROKER_REGISTRATION;
+  if (is_duplicate && last_refusal_ != refusal) {
+    waits_for_predecessor_ = true;
+    attempts_ = 0;
+    if (const auto& notify = broker_.options().registration_is_duplicate) notify();
+  }
   // At a start the controller of this very node is not elected yet.
   const bool too_early = !response && response.error().code == ErrorCode::NOT_CONTROLLER && attempts_ < 6;
   if (!too_early && std::exchange(last_refusal_, refusal) != refusal)

@@ -48,6 +48,26 @@ TEST(Lifecycle, a_refused_registration_is_tried_again_until_its_time_is_over) {
   EXPECT_EQ(count(test, heartbeat), 0);
 }
 
+TEST(Lifecycle, a_duplicate_registration_is_announced_and_repeated_when_the_predecessor_is_fenced) {
+  TestBroker test;
+  test.controller.on_call = [&](const io::ControllerRequest& request) {
+    return encoded(wire::BrokerRegistrationResponse{.error_code = static_cast<int16_t>(ErrorCode::DUPLICATE_BROKER_REGISTRATION)}, request);
+  };
+  TestBroker::must(test.broker->open_directories());
+  test.broker->start([] {}, [](std::string) {});
+  test.loop.run();
+  EXPECT_EQ(test.duplicate_registrations, 1);
+  for (int i = 0; i < 10; ++i) test.pass(std::chrono::seconds(1));
+  const int before = count(test, registration);
+  for (const bool is_fenced : {false, true}) {
+    test.apply(wire::RegisterBrokerRecord{.broker_id = 1, .incarnation_id = Uuid{4, 4}, .broker_epoch = 5, .fenced = is_fenced}, 3);
+    test.publish();
+    test.pass(std::chrono::milliseconds(1));
+    EXPECT_EQ(count(test, registration), before + is_fenced);
+  }
+  EXPECT_EQ(test.duplicate_registrations, 1);
+}
+
 TEST(Lifecycle, says_what_is_missing_until_it_is_unfenced) {
   TestBroker test;
   EXPECT_EQ(test.broker->not_ready_because(), "the broker has not started yet");

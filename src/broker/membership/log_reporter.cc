@@ -44,6 +44,10 @@ void LogReporter::repeat_all() {
   for (const auto& [id, partition_epoch] : leaderless_) unsent_.insert(unsent_.end(), id);
 }
 
+void LogReporter::repeat(const TopicIdPartition& id) {
+  if (leaderless_.contains(id)) unsent_.insert(id);
+}
+
 std::vector<wire::LogReport> LogReporter::take() {
   std::vector<wire::LogReport> reports;
   if (has_unsent()) {
@@ -63,6 +67,10 @@ std::vector<wire::LogReport> LogReporter::take() {
 void LogReporter::add_report(const TopicIdPartition& id, std::vector<wire::LogReport>& reports) {
   const store::Partition* partition = broker_.partitions().hosted(id);
   if (!partition || partition->leader() != no_node) return;
+  // A recovery can end after the start. The controller waits for a missing report, but not for an offline log.
+  const bool is_in_first_recovery =
+      partition->log_id().number == 0 && partition->replica().reopening_cause() == partition::Replica::Cause::planned;
+  if (is_in_first_recovery) return;
   // The resignation of a replica without its folder would end an election that this report had caused.
   const bool is_resigning = partition->replica().folder() == store::FolderState::lost &&
                             partition->replica().has_resigned() &&

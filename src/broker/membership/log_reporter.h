@@ -30,6 +30,8 @@ class LogReporter {
   void on_image();
   // The controller may lack the reports that were sent.
   void repeat_all();
+  // The log can be read again.
+  void repeat(const TopicIdPartition& id);
   bool has_unsent() const { return !unsent_.empty(); }
   // Returns the reports for the next heartbeat.
   std::vector<wire::LogReport> take();

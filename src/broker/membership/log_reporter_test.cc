@@ -8,6 +8,7 @@
 #include "broker/testing/test_broker.h"
 #include "protocol/wire/codec.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 namespace log_reporter_test {
@@ -40,9 +41,11 @@ void set_leader(TestBroker& test, TopicId topic, int32_t leader) {
   test.publish();
 }
 
+const TopicId leaderless_topic{Uuid{77, 0x8000000000000000}};
+
 // The topic is in the first image, and the disk has none of its folders.
 TopicId start_with_leaderless_topic(TestBroker& test, int32_t partitions) {
-  const TopicId topic{Uuid{77, 0x8000000000000000}};
+  const TopicId topic = leaderless_topic;
   test.apply(wire::TopicRecord{.name = "t", .topic_id = topic.value}, 0);
   for (int32_t index = 0; index < partitions; ++index) {
     test.apply(wire::PartitionRecord{.partition_id = index,
@@ -93,6 +96,24 @@ TEST(LogReporter, a_missing_folder_is_reported_as_replaced_and_made_only_when_th
   EXPECT_TRUE(test.files->exists("/data/t-0"));
   set_leader(test, topic, -1);
   EXPECT_EQ(take_reports(test).at(0).condition, wire::LogCondition::replaced) << "it has not caught up yet";
+}
+
+TEST(LogReporter, a_log_whose_recovery_ends_after_the_start_is_reported_then_and_never_as_offline) {
+  TestBroker test;
+  TestBroker::must(test.files->make_directories("/data/t-0"));
+  // The sync of its missing partition.metadata holds such a lease, which postpones the recovery.
+  std::shared_ptr<const void> lease;
+  std::function<void()> take_lease = [&] {
+    if (auto* partition = test.broker->partitions().hosted({leaderless_topic, 0})) lease = partition->lease_folder();
+    else test.workers.before = take_lease;
+  };
+  test.workers.before = take_lease;
+  start_with_leaderless_topic(test, 1);
+  ASSERT_TRUE(lease && test.ready);
+  EXPECT_EQ(take_reports(test), Reports{});
+  lease.reset();
+  for (int i = 0; i < 3; ++i) test.pass(10ms);
+  EXPECT_EQ(take_reports(test).at(0).condition, wire::LogCondition::replaced) << "the folder has no segment";
 }
 
 TEST(LogReporter, many_partitions_take_several_heartbeats_and_a_new_controller_gets_all_again) {

@@ -39,6 +39,7 @@ TestBroker::TestBroker(config::ConfigMap settings, std::shared_ptr<io::MemoryFil
   options.cluster_id = "cluster";
   options.incarnation = IncarnationId{Uuid{5, 0x8000000000000005}};
   options.seed = 1;
+  options.registration_is_duplicate = [this] { ++duplicate_registrations; };
   options.advertised_listeners = parsed->advertised_broker_listeners;
   for (const auto& directory : parsed->log_dirs) {
     must(files->make_directories(directory));

@@ -203,6 +203,7 @@ class TestBroker {
   std::unique_ptr<Broker> broker;
   bool ready = false;
   int applied = 0;  // images
+  int duplicate_registrations = 0;
   std::string failure;
   std::shared_ptr<TestRequest> last;
 

@@ -76,6 +76,19 @@ void BrokerWatch::lost_touch(NodeId id, BrokerEpoch epoch, MonotonicTime now) {
   if (active_ && found != brokers_.end() && found->second.epoch == epoch) out_of_touch(found->second, now, round_pause);
 }
 
+void BrokerWatch::on_duplicate_registration(NodeId id, MonotonicTime now) {
+  const auto found = brokers_.find(id);
+  if (found == brokers_.end() || found->second.in_touch) return;
+  Broker& broker = found->second;
+  for (Address& address : broker.addresses) {
+    address.tries_left = learning_tries;
+    address.next = now;
+    address.pause = learning_pause;
+  }
+  broker.pause = round_pause;
+  if (broker.refusals == 0) broker.next_round = now + round_pause;
+}
+
 void BrokerWatch::out_of_touch(Broker& broker, MonotonicTime now, Duration pause) {
   if (!broker.in_touch) return;
   broker.in_touch = false;

@@ -62,6 +62,9 @@ class BrokerWatch {
   void heard_from(NodeId id, BrokerEpoch epoch);
   // The connection over which its heartbeats came has ended.
   void lost_touch(NodeId id, BrokerEpoch epoch, MonotonicTime now);
+  // Another process was refused because this broker has a session. That process listens for a moment longer, and then
+  // refuses connections. So the addresses are tried now, and soon again.
+  void on_duplicate_registration(NodeId id, MonotonicTime now);
 
   // What is to be tried now; the caller reports each outcome once with tried().
   std::vector<Attempt> take_attempts(MonotonicTime now);

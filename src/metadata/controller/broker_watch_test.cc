@@ -86,6 +86,26 @@ TEST_F(BrokerWatchTest, a_new_active_controller_asks_for_all_it_has_not_heard_fr
   EXPECT_EQ(run(milliseconds(600)), (Gone{{NodeId{2}, BrokerEpoch{20}}})) << "it died before its first heartbeat here";
 }
 
+TEST_F(BrokerWatchTest, a_process_that_starts_late_and_listens_briefly_replaces_its_predecessor) {
+  put(3, 30);
+  watch.claim(now);
+  EXPECT_TRUE(run(milliseconds(3500)).empty());
+  listening.insert(301);
+  watch.on_duplicate_registration(NodeId{3}, now);
+  EXPECT_TRUE(run(milliseconds(200)).empty()) << "an address that accepts may be the predecessor's";
+  listening.erase(301);
+  EXPECT_EQ(run(milliseconds(200)), (Gone{{NodeId{3}, BrokerEpoch{30}}}));
+}
+
+TEST_F(BrokerWatchTest, a_duplicate_registration_alone_fences_nobody) {
+  put(3, 30);
+  watch.claim(now);
+  watch.heard_from(NodeId{1}, BrokerEpoch{10});
+  listening.erase(101);
+  for (const int32_t id : {1, 3}) watch.on_duplicate_registration(NodeId{id}, now);
+  EXPECT_TRUE(run(milliseconds(5000)).empty()) << "1 sends heartbeats, and no address of 3 has accepted";
+}
+
 TEST_F(BrokerWatchTest, a_later_address_that_refuses_says_nothing) {
   watch.claim(now);
   for (const int32_t id : {1, 2}) watch.heard_from(NodeId{id}, cluster.broker(NodeId{id})->epoch);

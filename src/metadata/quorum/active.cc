@@ -134,6 +134,7 @@ void MetadataLoop::decide(WorkPtr work) {
   if (metrics_ && work->received != MonotonicTime{}) metrics_->decided(work->request.api_key, begun - work->received, now().monotonic - begun);
   if (wanted && (wanted->second || !result.records.empty())) return ask_quorum_to_upgrade(std::move(work), wanted->first, wanted->second);
   log_decision(*work, base.tip(), result);
+  note_registration(work->decoded, result.reply);
   if (result.reply.info || !result.rest) set_answer(*work, result.reply);
   // This node's broker may need seconds to apply a large change, and the leases of the others must not wait for it.
   work->waits_for_readers = work->decoded.api != wire::ApiKey::BROKER_HEARTBEAT || !result.records.empty();

@@ -7,6 +7,8 @@
 #include "metadata/quorum/metadata_loop.h"
 
 #include "common/logging/logger.h"
+#include "protocol/wire/messages/broker_registration_request.h"
+#include "protocol/wire/messages/broker_registration_response.h"
 
 namespace castellan::quorum {
 namespace {
@@ -22,6 +24,16 @@ void MetadataLoop::post_heartbeats_ended(NodeId broker, BrokerEpoch epoch) {
     broker_watch_.lost_touch(broker, epoch, now().monotonic);
     watch_brokers();
   });
+}
+
+void MetadataLoop::note_registration(const controller::Request& request, const controller::Reply& reply) {
+  if (request.api != wire::ApiKey::BROKER_REGISTRATION || !reply.info) return;
+  if (reply.as<wire::BrokerRegistrationResponse>().error_code !=
+      static_cast<int16_t>(ErrorCode::DUPLICATE_BROKER_REGISTRATION))
+    return;
+  broker_watch_.on_duplicate_registration(NodeId{request.as<wire::BrokerRegistrationRequest>().broker_id},
+                                          now().monotonic);
+  watch_brokers();
 }
 
 void MetadataLoop::watch_brokers() {

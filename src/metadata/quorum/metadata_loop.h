@@ -154,6 +154,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   void serve_balancer();
 
   // broker_watching.cc
+  void note_registration(const controller::Request& request, const controller::Reply& reply);
   void watch_brokers();
   void fence_the_gone();
 

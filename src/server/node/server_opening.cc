@@ -242,6 +242,12 @@ Result<void> Server::open_broker() {
     for (auto& listener : broker_listeners_) listener->set_limits(connection_limits(config, listener->name()));
     dynamic_listeners_->on_settings(broker_->image().configs.of_broker(config_->node_id));
   };
+  options.registration_is_duplicate = [this] {
+    // The controller takes the earlier process for dead when an address that has accepted refuses connections
+    // (metadata/controller/broker_watch.h). It tries the addresses when it refuses the registration.
+    constexpr std::chrono::milliseconds time_for_probe{200};
+    for (auto& listener : broker_listeners_) listener->turn_away_after(time_for_probe);
+  };
   options.close_connections = [this](const std::function<void()>& closed) { drain_broker_listeners(closed); };
   options.check_settings = [this](const auto& before, const auto& after) { return security_->check(before, after); };
   options.quotas_changed = [this](const image::Image& image, const config::ServerConfig& config) {
