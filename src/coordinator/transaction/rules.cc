@@ -59,10 +59,15 @@ Decision decide_on(const Transaction& known, const Init& init, const Circumstanc
   // Who knew a producer id of a transactional id that has expired since starts again like anybody else.
   const bool is_new = known.producer.id < 0;
   const auto expected = is_new ? std::nullopt : init.expected;
-  if (expected && expected->id != known.producer.id &&
+  // It has its next producer id before the markers of the last one are written.
+  const bool is_next = known.is_prepared() && expected == producer_after(known);
+  if (expected && expected->id != known.producer.id && !is_next &&
       !(expected->id == known.previous_producer_id && expected->exhausted()))
     return refuse(ErrorCode::PRODUCER_FENCED);
   if (known.is_prepared() && !planted(Fault::init_while_prepared)) return refuse(ErrorCode::CONCURRENT_TRANSACTIONS);
+  // A late copy of a request must not abort the transaction of a later epoch.
+  if (known.state == State::ONGOING && expected && *expected != known.producer)
+    return refuse(ErrorCode::PRODUCER_FENCED);
   if (known.state == State::ONGOING && !planted(Fault::init_forgets_transaction)) return fence(known, given);
 
   Transaction next = moved_to(State::EMPTY, known, given.now);
@@ -100,6 +105,7 @@ Decision decide_on(const Transaction& known, const Add& add, const Circumstances
   if (planted(Fault::added_partitions_replace)) next.partitions.clear();
   next.partitions.insert(add.partitions.begin(), add.partitions.end());
   next.version = add.version;
+  next.last_epoch = -1;  // The producer has its epoch, so only a late copy can ask for that bump again.
   return {.next = std::move(next)};
 }
 

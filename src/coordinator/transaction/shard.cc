@@ -7,6 +7,22 @@
 
 namespace castellan::transaction {
 
+namespace {
+
+// A coordinator that has been replaced, and has not heard of it, lacks all that the producer has done since. Returns
+// whether that can make `outcome` wrong in a way that ends the producer or loses its transaction.
+bool needs_current_state(const Transaction& known, const Command& command, const Outcome& outcome) {
+  std::optional<Producer> sender;
+  if (const auto* init = std::get_if<Init>(&command)) sender = init->expected;
+  if (const auto* add = std::get_if<Add>(&command)) sender = add->producer;
+  if (const auto* end = std::get_if<End>(&command)) sender = end->producer;
+  if (!sender || outcome.error == ErrorCode::CONCURRENT_TRANSACTIONS) return false;
+  if (sender->id == known.producer.id && sender->epoch < known.producer.epoch) return false;
+  return outcome.error != ErrorCode::NONE || std::holds_alternative<End>(command);
+}
+
+}  // namespace
+
 Result<void> Shard::load(const runtime::LoadedRecord& record, WallTime) {
   TRY(auto entry, entry_of(record));
   if (entry) put(std::move(*entry));
@@ -57,8 +73,8 @@ const Transaction* Shard::committed(const std::string& id) const {
 }
 
 void Shard::serve(Request& request, bool may_wait) {
-  Decision decision =
-      decide(find(request.id), request.command, {now_.wall, configuration_.level, request.unused_producer_id});
+  const Transaction* known = find(request.id);
+  Decision decision = decide(known, request.command, {now_.wall, configuration_.level, request.unused_producer_id});
   if (decision.needs_producer_id) {
     actions_.emplace_back(NeedsProducerId{std::move(request)});
     return;
@@ -75,6 +91,9 @@ void Shard::serve(Request& request, bool may_wait) {
     auto& waiting = waiting_[request.id];
     if (waiting.empty()) timers_.schedule({Timer::WAITING, request.id}, now_.monotonic + retry_interval);
     return waiting.push_back(std::move(request));
+  } else if (known && needs_current_state(*known, request.command, decision.outcome)) {
+    // Only the current coordinator can commit a record. This one changes nothing, so it has no journal.
+    writes_.add({.records = {record_of({request.id, *known}, configuration_.level)}}, std::nullopt);
   }
   if (request.token == no_token) return;
   Reply reply{request.token, std::move(decision.outcome)};

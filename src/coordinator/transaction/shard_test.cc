@@ -172,6 +172,35 @@ TEST_F(Transactions, ABumpMayBeRepeatedByWhoAskedForIt) {
   for (int i = 0; i < 2; ++i) {
     EXPECT_EQ(ask(Init{1000, second}), NONE);
     EXPECT_EQ(outcome->producer.epoch, second.epoch + 1);
+    reload();
+  }
+}
+
+TEST_F(Transactions, ALateBumpLeavesTheTransactionsOfTheNextEpochAlone) {
+  ask(Init{1000});
+  const Producer first = outcome->producer;
+  ask(Init{1000, first});
+  const Producer second = outcome->producer;
+  ask(Add{second, both});
+  EXPECT_EQ(ask(Init{1000, first}), PRODUCER_FENCED);
+  EXPECT_EQ(ask(End{second, true}), NONE);
+  write_markers();
+  EXPECT_EQ(ask(Init{1000, first}), PRODUCER_FENCED);
+  EXPECT_EQ(ask(End{second, true}), NONE);
+}
+
+TEST_F(Transactions, ACoordinatorThatCannotCommitJudgesNoRequestThatItsSuccessorMayKnowBetter) {
+  const Producer producer = open();
+  ask(End{producer, true});
+  write_markers();
+  const Producer later{producer.id, 1};
+  for (const Command& command : std::vector<Command>{End{producer, true, 2}, End{producer, true}, End{later, true, 2},
+                                                     Add{later, both}, Init{1000, later}}) {
+    appends = false;
+    EXPECT_EQ(ask(command), COORDINATOR_NOT_AVAILABLE);
+    appends = true;
+    EXPECT_NE(ask(command), COORDINATOR_NOT_AVAILABLE);
+    EXPECT_EQ(state(), State::COMPLETE_COMMIT);
   }
 }
 
@@ -183,6 +212,7 @@ TEST_F(Transactions, TheLastEpochEndsWithANewProducerIdAlsoOverAChangeOfCoordina
   EXPECT_EQ(outcome->producer, next);
   EXPECT_EQ(markers.at(0).producer, (Producer{7, INT16_MAX}));
   EXPECT_EQ(ask(Verify{next, both}), CONCURRENT_TRANSACTIONS);
+  EXPECT_EQ(ask(Init{1000, next}), std::nullopt) << "it waits for the markers";
   reload();
   write_markers();
   EXPECT_EQ(ask(End{last, true, 2}), NONE);
@@ -227,9 +257,10 @@ TEST(TransactionRules, EndByStateEpochAndVersion) {
 
 TEST(TransactionRecords, ThoseOfLaterReleasesAreSkippedAndDamagedOnesRefused) {
   const auto read = [](const runtime::Record& record) { return entry_of({.key = record.key, .value = record.value}); };
-  const Transaction transaction{{7, 5}, 6, 8, -1, 1000, State::PREPARE_COMMIT, 2, both, 17, 18};
+  const Transaction transaction{{7, 5}, 6, 8, 4, 1000, State::PREPARE_COMMIT, 2, both, 17, 18};
   auto record = record_of({"id", transaction}, 2);
   EXPECT_EQ(read(record).value()->transaction, transaction);
+  EXPECT_TRUE(std::ranges::ends_with(*record.value, Bytes{4, 2, 0, 4})) << "tag 4 has the last epoch";
   while (!record.value->empty()) {
     record.value->pop_back();
     EXPECT_EQ(read(record).error().code, CORRUPT_MESSAGE);

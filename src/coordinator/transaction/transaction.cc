@@ -18,6 +18,9 @@ namespace {
 using Key = wire::TransactionLogKey;
 using Value = wire::TransactionLogValue;
 
+// The tag of LastProducerEpoch (KAFKA-20357). The schema is that of Apache Kafka 4.4, which lacks it and skips it.
+constexpr uint32_t last_epoch_tag = 4;
+
 constexpr std::array<std::string_view, 8> state_names{"Empty",        "Ongoing",          "PrepareCommit",
                                                       "PrepareAbort", "CompleteCommit",   "CompleteAbort",
                                                       "Dead",         "PrepareEpochFence"};
@@ -47,6 +50,11 @@ runtime::Record record_of(const Entry& entry, int16_t level) {
   value.previous_producer_id = transaction.previous_producer_id;
   value.next_producer_id = transaction.next_producer_id;
   value.client_transaction_version = static_cast<uint8_t>(transaction.version);
+  if (transaction.last_epoch >= 0) {
+    Bytes epoch(sizeof(int16_t));
+    store_big_endian(epoch.data(), transaction.last_epoch);
+    value.unknown_tagged_fields.push_back({last_epoch_tag, std::move(epoch)});
+  }
   return runtime::record_of(Key{entry.id}, value, 1);
 }
 
@@ -73,6 +81,9 @@ Result<std::optional<Entry>> entry_of(const runtime::LoadedRecord& record) {
                           .version = static_cast<int8_t>(value.client_transaction_version),
                           .start_timestamp = value.transaction_start_timestamp_ms,
                           .update_timestamp = value.transaction_last_update_timestamp_ms};
+  for (const auto& [tag, bytes] : value.unknown_tagged_fields)
+    if (tag == last_epoch_tag && bytes.size() == sizeof(int16_t))
+      transaction.last_epoch = load_big_endian<int16_t>(bytes.data());
   if (value.transaction_partitions && !transaction.is_idle() && !planted(Fault::partitions_not_loaded)) {
     for (const auto& topic : *value.transaction_partitions)
       for (const int32_t index : topic.partition_ids) transaction.partitions.insert({topic.topic, index});

@@ -62,7 +62,7 @@ struct Transaction {
   Producer producer;
   int64_t previous_producer_id = -1;  // before the last change, for a client that repeats the request that made it
   int64_t next_producer_id = -1;      // once the markers are written, when the epochs are used up
-  int16_t last_epoch = -1;            // before a bump that may be asked for again; in memory only
+  int16_t last_epoch = -1;            // before a bump that may be asked for again
   int32_t timeout_ms = 0;
   State state = State::EMPTY;
   int8_t version = 0;          // the transaction version by which it runs
