@@ -24,6 +24,8 @@ struct Stored : Snapshot {
   int32_t updates = 0;
   // Outlives an initialization, which puts state.leader_epoch back to 0.
   int32_t leader_epoch_highest = 0;
+  // This coordinator has initialized it, and no leader has used it since. It is in no record.
+  bool is_unused = false;
   // The snapshot does not lie before this offset.
   int64_t snapshot_offset = 0;
 };
@@ -34,7 +36,8 @@ runtime::Record snapshot_record(const Key& key, const Snapshot& snapshot);
 runtime::Record update_record(const Key& key, int32_t snapshot_epoch, const State& update);
 runtime::Record tombstone_record(const Key& key);
 
-// The one way in which `states` change. Skips unknown types; CORRUPT_MESSAGE for what cannot be read.
+// Applies a record, which is the only way to change what records hold. Skips unknown types. Returns CORRUPT_MESSAGE
+// for what cannot be read.
 Result<void> replay(const runtime::LoadedRecord& record, StoredStates& states);
 
 }  // namespace castellan::share

@@ -45,12 +45,16 @@ Result<State> StateShard::perform(WallTime now, const Call& call) {
   TRY_VOID(check(call, stored));
   switch (operation) {
     case Operation::initialize: {
-      if (stored && stored->state.state_epoch == given.state_epoch && stored->state.start_offset == given.start_offset)
+      // A request of the stored epoch is a repeated one, and must not take back a leader's progress. But Apache Kafka
+      // 4.4 also resets the offsets of an empty group several times in one epoch.
+      if (stored && stored->state.state_epoch == given.state_epoch &&
+          (!stored->is_unused || stored->state.start_offset == given.start_offset))
         break;
       const State state{.state_epoch = given.state_epoch,
                         .start_offset = given.start_offset,
                         .delivery_complete_count = given.start_offset == -1 ? -1 : 0};
       write(key, snapshot_record(key, {state, stored ? stored->epoch + 1 : 0, now, now}));
+      states_.at(key).is_unused = true;
       break;
     }
     case Operation::read:
@@ -81,11 +85,13 @@ void StateShard::update(WallTime now, const Key& key, const Stored& stored, Stat
     progress = known;
   if (stored.updates < configuration_.updates_per_snapshot) {
     update.state_batches = combine({}, update.state_batches, update.start_offset);
-    return write(key, update_record(key, stored.epoch, update));
+    write(key, update_record(key, stored.epoch, update));
+  } else {
+    update.state_epoch = state.state_epoch;
+    update.state_batches = combine(state.state_batches, update.state_batches, update.start_offset);
+    write(key, snapshot_record(key, {std::move(update), stored.epoch + 1, now, now}));
   }
-  update.state_epoch = state.state_epoch;
-  update.state_batches = combine(state.state_batches, update.state_batches, update.start_offset);
-  write(key, snapshot_record(key, {std::move(update), stored.epoch + 1, now, now}));
+  states_.at(key).is_unused = false;
 }
 
 void StateShard::write(Key key, runtime::Record record) {

@@ -112,6 +112,17 @@ TEST_F(ShareState, ALateWriteTakesNothingBack) {
   EXPECT_EQ(result, later);
 }
 
+TEST_F(ShareState, AnEpochIsInitializedAgainOnlyUntilALeaderHasUsedIt) {
+  call(Operation::initialize, {.start_offset = 3});
+  call(Operation::initialize, {.start_offset = 0});
+  call(Operation::read_summary);
+  EXPECT_EQ(result->start_offset, 0);
+  call(Operation::write, {.start_offset = 10});
+  EXPECT_EQ(call(Operation::initialize, {.start_offset = 0}), ErrorCode::NONE);
+  call(Operation::read_summary);
+  EXPECT_EQ(result->start_offset, 10);
+}
+
 TEST_F(ShareState, NobodyHearsOfWhatIsNotCommitted) {
   commits = false;
   EXPECT_EQ(call(Operation::initialize), ErrorCode::OPERATION_NOT_ATTEMPTED);
