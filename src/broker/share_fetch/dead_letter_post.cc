@@ -19,8 +19,8 @@ namespace castellan::share_fetch {
 namespace {
 
 constexpr config::TopicKey<bool> takes_letters_key = "errors.deadletterqueue.group.enable";
-// Without progress. Longer than it takes to find a new leader for a killed one.
-constexpr std::chrono::seconds post_timeout{30};
+// Longer than it takes to find a new leader for a killed one.
+constexpr std::chrono::seconds outage_time{30};
 constexpr std::chrono::milliseconds post_pause{200};
 constexpr int32_t post_timeout_ms = 10000;
 constexpr uint32_t originals_bytes = 64 << 10;
@@ -34,7 +34,8 @@ class Post : public std::enable_shared_from_this<Post> {
         key_(std::move(key)),
         letters_(std::move(letters)),
         done_(std::move(done)),
-        progressed_(context_.now().monotonic) {}
+        reading_since_(context_.now().monotonic),
+        sent_or_logged_at_(reading_since_) {}
 
   void attempt() {
     settings_ = surroundings_.settings_of(key_.group);
@@ -61,12 +62,12 @@ class Post : public std::enable_shared_from_this<Post> {
   // A download, a repair or the end of an outage may bring the originals.
   void on_read() {
     if (originals_) return send();
-    if (!has_timed_out()) return attempt_later();
+    if (context_.now().monotonic - reading_since_ < outage_time) return attempt_later();
+    reading_since_ = context_.now().monotonic;
     unreadable_offset_ = letters_.front().first_offset;
     context_.lines.complain(fmt::format(
         "share partition {}: dead-letter records from offset {} lack their key and value, which cannot be read: {}",
         key_.coordinator_key(), unreadable_offset_, originals_.error().message));
-    progressed_ = context_.now().monotonic;
     attempt_later();
   }
 
@@ -136,16 +137,23 @@ class Post : public std::enable_shared_from_this<Post> {
     std::erase_if(letters_, [&](const share::DeadLetters& range) { return range.last_offset < next_offset; });
     if (letters_.empty()) return done_();
     letters_.front().first_offset = next_offset;
-    progressed_ = context_.now().monotonic;
+    reading_since_ = sent_or_logged_at_ = context_.now().monotonic;
     attempt();
   }
 
+  // An outage of the topic is waited for without a limit, because the records would otherwise have no letter.
   void retry(ErrorCode error) {
-    if (!error_retriable(error) || has_timed_out()) return give_up(error_name(error));
+    if (!error_retriable(error)) return give_up(error_name(error));
+    reading_since_ = context_.now().monotonic;
+    if (context_.now().monotonic - sent_or_logged_at_ >= outage_time) {
+      sent_or_logged_at_ = context_.now().monotonic;
+      context_.lines.complain(fmt::format(
+          "share partition {}: records from offset {} wait for dead-letter topic '{}': {}. Restore that topic, or "
+          "unset the group's errors.deadletterqueue.topic.name to archive them without a dead-letter record",
+          key_.coordinator_key(), letters_.front().first_offset, settings_.dead_letter_topic, error_name(error)));
+    }
     attempt_later();
   }
-
-  bool has_timed_out() const { return context_.now().monotonic - progressed_ >= post_timeout; }
 
   void attempt_later() {
     context_.deadlines.add(context_.now().monotonic + post_pause, [self = shared_from_this()] { self->attempt(); });
@@ -165,7 +173,8 @@ class Post : public std::enable_shared_from_this<Post> {
   share::Key key_;
   std::vector<share::DeadLetters> letters_;  // not sent yet
   std::function<void()> done_;
-  MonotonicTime progressed_;
+  MonotonicTime reading_since_;
+  MonotonicTime sent_or_logged_at_;
   share::Settings settings_;
   Result<Bytes> originals_;
   int64_t unreadable_offset_ = -1;  // The batch of letters that begins here has no originals.

@@ -157,14 +157,14 @@ TEST(DeadLetterPost, a_missing_topic_is_created_if_the_broker_allows_it) {
   }
 }
 
-TEST(DeadLetterPost, a_retriable_error_is_retried_for_thirty_seconds) {
+TEST(DeadLetterPost, a_retriable_error_is_retried_without_a_limit) {
   struct Case {
     ErrorCode error;
     std::chrono::milliseconds after;
     bool retries;
   };
-  for (const Case& one : {Case{ErrorCode::NOT_ENOUGH_REPLICAS, 29999ms, true},
-                          {ErrorCode::NOT_ENOUGH_REPLICAS, 30s, false},
+  for (const Case& one : {Case{ErrorCode::NOT_ENOUGH_REPLICAS, 0s, true},
+                          {ErrorCode::NOT_ENOUGH_REPLICAS, 24h, true},
                           {ErrorCode::MESSAGE_TOO_LARGE, 0s, false}}) {
     Post post;
     post.create_topic("dlq.a", 1, enabled);
@@ -176,6 +176,16 @@ TEST(DeadLetterPost, a_retriable_error_is_retried_for_thirty_seconds) {
     EXPECT_EQ(post.pending(), one.retries ? Names{"Produce"} : Names{});
     EXPECT_EQ(post.gave_up(), !one.retries);
   }
+}
+
+TEST(DeadLetterPost, the_wait_for_a_topic_ends_when_the_group_no_longer_names_it) {
+  Post post;
+  post.create_topic("dlq.a", 1, enabled);
+  post.send();
+  post.respond_to_produce(ErrorCode::NOT_ENOUGH_REPLICAS);
+  post.configure_group({{"errors.deadletterqueue.topic.name", ""}});
+  post.pass(200ms);
+  EXPECT_TRUE(post.gave_up());
 }
 
 TEST(DeadLetterPost, a_former_leader_stops_without_a_failure) {

@@ -31,6 +31,16 @@ class Originals {
   record::Record current_{.offset = -1};
 };
 
+// An original that was a dead letter before has headers like `context`, which describe that earlier failure.
+std::vector<record::Header> headers_of(const record::Record& original, std::span<const record::Header> context) {
+  std::vector<record::Header> headers = original.headers();
+  std::erase_if(headers, [&](const record::Header& header) {
+    return std::ranges::contains(context, header.key, &record::Header::key);
+  });
+  headers.append_range(context);
+  return headers;
+}
+
 }  // namespace
 
 DeadLetterBatch dead_letter_batch(const DeadLetterOrigin& origin, std::span<const DeadLetters> letters, BytesView log,
@@ -44,18 +54,19 @@ DeadLetterBatch dead_letter_batch(const DeadLetterOrigin& origin, std::span<cons
         range.rejected ? "Offset rejected by client." : "Offset delivery count exceeded the threshold.";
     for (int64_t offset = range.first_offset; offset <= range.last_offset; ++offset) {
       const std::string offset_text = std::to_string(offset);
-      const record::Header headers[] = {
+      const record::Header context[] = {
           {"__dlq.errors.topic", as_bytes(origin.topic)},   {"__dlq.errors.partition", as_bytes(partition)},
           {"__dlq.errors.offset", as_bytes(offset_text)},   {"__dlq.errors.group", as_bytes(origin.group)},
           {"__dlq.errors.delivery.count", as_bytes(count)}, {"__dlq.errors.message", as_bytes(cause)}};
       auto original = log.empty() ? std::optional(record::Record{}) : originals.at(offset);
+      const auto headers = headers_of(original.value_or(record::Record{}), context);
       const bool fits =
           original && builder.size() + record::BatchBuilder::record_size(0, builder.records_count(), original->key,
                                                                          original->value, headers) <=
                           max_bytes;
       if (!fits && !builder.empty()) return {builder.finish(), offset};
-      if (!fits) original.emplace();
-      builder.append(now.milliseconds, original->key, original->value, headers);
+      if (fits) builder.append(now.milliseconds, original->key, original->value, headers);
+      else builder.append(now.milliseconds, std::nullopt, std::nullopt, context);
     }
   }
   return {builder.finish(), letters.back().last_offset + 1};

@@ -32,8 +32,8 @@ struct DeadLetterBatch {
 };
 
 // One batch of the first of `letters`, which are in order and not empty: at least one, and as far as `max_bytes` and
-// `log` reach. `log` is the origin from the first letter on, for keys and values; empty: none are copied. A record that
-// is gone, cannot be read or is too large has a letter without them.
+// `log` reach. `log` is the origin from the first letter on, for keys, values and headers; empty: none are copied. A
+// record that is gone, cannot be read or is too large has a letter without them.
 DeadLetterBatch dead_letter_batch(const DeadLetterOrigin& origin, std::span<const DeadLetters> letters, BytesView log,
                                   size_t max_bytes, WallTime now);
 
