@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "coordinator/group/describe.h"
 #include "coordinator/group/harness.h"
 #include "coordinator/runtime/partitioner.h"
 
@@ -84,6 +85,25 @@ struct Node {
 
 int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
 
+TEST(Coordinator, StreamsGroupDescribeShowsTasksUntilTheirMemberHasRevokedThem) {
+  Node node;
+  node.topics.image.features.levels[std::string(image::streams_version_feature)] = 1;
+  const auto beat = [&](const std::string& member, int32_t epoch) {
+    wire::StreamsGroupHeartbeatRequest request{.group_id = "g", .member_id = member, .member_epoch = epoch, .rebalance_timeout_ms = 20'000};
+    if (epoch == 0) {
+      request.topology = {.subtopologies = {{.subtopology_id = "0", .source_topics = {"t"}}}};
+      for (auto* tasks : {&request.active_tasks, &request.standby_tasks, &request.warmup_tasks}) tasks->emplace();
+    }
+    node.now = {node.now.monotonic + std::chrono::seconds(4), node.now.wall + std::chrono::seconds(4)};
+    return node.ask<StreamsAnswer>(request, 1);
+  };
+  const int32_t epoch = beat("a", beat("a", 0).member_epoch).member_epoch;
+  beat("b", 0);
+  ASSERT_EQ(beat("a", epoch).active_tasks.value().at(0).partitions.size(), 2u);
+  const auto described = describe(node.coordinator, wire::StreamsGroupDescribeRequest{{"g"}});
+  EXPECT_EQ(described.groups.at(0).members.at(0).assignment.active_tasks.at(0).partitions.size(), 3u);
+}
+
 TEST(Coordinator, PartitionThatIsNotHereIsNotCoordinatedAndOneThatLoadsSaysSo) {
   Node node(false);
   wire::HeartbeatRequest heartbeat;
@@ -101,7 +121,7 @@ TEST(Coordinator, PartitionThatIsNotHereIsNotCoordinatedAndOneThatLoadsSaysSo) {
   const auto joined = node.ask<wire::JoinGroupResponse>(join, 9);
   EXPECT_EQ(joined.error_code, number(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS));
   EXPECT_EQ(joined.protocol_name, std::nullopt);
-  EXPECT_EQ(node.ask<wire::SyncGroupResponse>(sync, 3).error_code, number(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS));
+  EXPECT_EQ(node.ask<wire::SyncGroupResponse>(sync, 3).error_code, number(ErrorCode::REBALANCE_IN_PROGRESS));
   ASSERT_NE(node.coordinator.loading_shard(partition), nullptr);
   node.step(LoadFinished{partition});
   EXPECT_EQ(node.coordinator.loading_shard(partition), nullptr);

@@ -104,7 +104,7 @@ void describe_tasks(const ModernGroup& group, const Member& member, OfStreams::M
   const auto put = [&](const Assignment& tasks, OfStreams::Assignment& to) {
     streams::to_tasks(group, tasks, to.active_tasks, to.standby_tasks, to.warmup_tasks);
   };
-  put(member.progress.assigned, entry.assignment);
+  put(united(member.progress.assigned, member.progress.revoking), entry.assignment);
   put(group.target(entry.member_id), entry.target_assignment);
   const auto* reported = group.soft.task_offsets.find(entry.member_id);
   if (!reported) return;

@@ -21,7 +21,8 @@ struct ErrorFor {
   }
   ResponseBody operator()(const wire::SyncGroupRequest&) const {
     wire::SyncGroupResponse response;
-    response.error_code = number(code);
+    // Clients do not retry a SyncGroup during a load, but fail. Its rebalance is lost anyway.
+    response.error_code = number(code == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode::REBALANCE_IN_PROGRESS : code);
     return response;
   }
   ResponseBody operator()(const wire::HeartbeatRequest&) const {

@@ -40,10 +40,6 @@ Result<MemberPointer> take_over(Edit& edit, const MemberHeartbeat& beat, const s
   if (!beat.is_classic && !member.profile.classic && member.progress.epoch != away_epoch)
     return fail(ErrorCode::UNRELEASED_INSTANCE_ID,
                 "Instance {} is still member {}, which has to leave or time out first.", *beat.instance_id, holder);
-  if (holder != beat.member_id && edit.group().member(beat.member_id))
-    return fail(ErrorCode::INVALID_REQUEST,
-                "Member {} is in the group already; instance {} needs a member id of its own.", beat.member_id,
-                *beat.instance_id);
   const Assignment target = edit.group().target(holder);
   member.progress.epoch = member.progress.previous_epoch = joining_epoch;
   edit.removal = "was replaced by a new member of its instance";
@@ -118,10 +114,16 @@ Result<MemberPointer> admit(Edit& edit, const MemberHeartbeat& beat) {
     TRY_VOID(check_epoch(member->progress, beat));
     return member;
   }
+  const MemberPointer known = group.member(beat.member_id);
+  if (known && beat.instance_id && known->profile.instance_id != beat.instance_id)
+    return fail(ErrorCode::INVALID_REQUEST,
+                "Member {} is in the group already; instance {} needs a member id of its own.", beat.member_id,
+                *beat.instance_id);
+  // A member joins again with its own id when it has lost a response, or was fenced.
+  if (known && known->progress.epoch != away_epoch) return known;
   if (const std::string* holder = beat.instance_id ? group.index.instances.find(*beat.instance_id) : nullptr)
     return take_over(edit, beat, std::string(*holder));
-  if (MemberPointer known = group.member(beat.member_id)) return known;
-  return std::make_shared<const Member>();
+  return known ? known : std::make_shared<const Member>();
 }
 
 void update_profile(Edit& edit, const std::string& id, const MemberMetadata& profile) {

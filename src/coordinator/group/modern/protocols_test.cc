@@ -92,6 +92,14 @@ TEST_F(ConsumerGroup, AStaticMemberComesBackToWhatItHad) {
   EXPECT_EQ(a.leave(), FENCED_INSTANCE_ID);
 }
 
+TEST_F(ConsumerGroup, AStaticMemberMayRepeatItsJoinButNotChangeItsInstance) {
+  a.instance = "i";
+  a.send();
+  EXPECT_EQ(a.beat(), NONE);
+  EXPECT_EQ(a.owned.size(), 4u);
+  EXPECT_EQ((TestMember{h, a.type, "a", "other"}.beat()), INVALID_REQUEST);
+}
+
 TEST_F(ConsumerGroup, AnExpressionFollowsTheTopics) {
   a.topics.clear();
   a.expression = "(";

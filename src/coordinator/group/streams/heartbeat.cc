@@ -26,6 +26,7 @@ void add_status(StreamsAnswer& response, StatusCode code, const std::string& det
 
 MemberMetadata profile_after(const MemberHeartbeat& beat, const Heartbeat& request, const MemberMetadata& before) {
   MemberMetadata profile = beat.applied_to(before);
+  if (beat.joins()) profile.rack_id = beat.rack_id;  // A static member may come back without one.
   if (request.topology) profile.topology_epoch = request.topology->epoch;
   if (request.process_id) profile.process_id = *request.process_id;
   if (request.client_tags) profile.tags = from_pairs(*request.client_tags);
@@ -172,8 +173,8 @@ void add_tasks(Edit& edit, const Heartbeat& request, const Member& before, Strea
   response.member_id = request.member_id;
   response.member_epoch = member->progress.epoch;
   const bool other_tasks = member->progress.assigned != before.progress.assigned;
-  // One that joins, or has missed the response with its epoch, does not know them either.
-  if (other_tasks || request.member_epoch == joining_epoch || request.member_epoch != before.progress.epoch)
+  // A member reports its tasks when it joins, and after it has missed a response. Tasks also change within an epoch.
+  if (other_tasks || request.active_tasks)
     to_tasks(edit.group(), member->progress.assigned, response.active_tasks.emplace(), response.standby_tasks.emplace(),
              response.warmup_tasks.emplace());
   if (member->profile.endpoint != before.profile.endpoint || (other_tasks && member->profile.endpoint))

@@ -38,6 +38,17 @@ std::vector<const Subtopology*> in_deciding_order(const Topology& topology) {
   return order;
 }
 
+// Clients fill copartition groups from hash sets, so their order can differ between two runs of an application.
+Subtopology with_sorted_copartition_groups(Subtopology subtopology) {
+  for (auto& together : subtopology.copartition_groups)
+    for (auto* places : {&together.source_topics, &together.source_topic_regex, &together.repartition_source_topics})
+      std::ranges::sort(*places);
+  std::ranges::sort(subtopology.copartition_groups, {}, [](const auto& together) {
+    return std::tie(together.source_topics, together.source_topic_regex, together.repartition_source_topics);
+  });
+  return subtopology;
+}
+
 // Decides the numbers of partitions. INVALID_PARTITIONS: the topics that exist do not fit.
 class Sizing {
  public:
@@ -88,7 +99,6 @@ class Sizing {
         if (topic.partitions > 0) decided_[topic.name] = fixed_[topic.name] = topic.partitions;
       }
     }
-    for (const auto& topic : fixed_) fixed_sizes_.insert(size_of(topic.first));
     for (auto open = order_; !open.empty();) {
       if (look_ups_ > max_look_ups ||
           std::erase_if(open, [&](const Subtopology* writer) { return size_sinks(*writer); }) == 0)
@@ -129,8 +139,8 @@ class Sizing {
     return topics;
   }
 
-  // Topics that are joined have one size: that of the source topics among them, else what the application has fixed
-  // (anywhere, as in Apache Kafka), else that of the largest.
+  // Topics that are joined have one size: that of the source topics and fixed repartition topics among them,
+  // else that of the largest.
   Result<void> copartition(const std::set<std::string>& topics) {
     if (topics.empty()) return {};
     std::set<int32_t> sizes;
@@ -145,7 +155,7 @@ class Sizing {
     if (sizes.size() > 1)
       return fail(ErrorCode::INVALID_PARTITIONS, "Topics that are joined need the same number of partitions: {}.",
                   some_of(told));
-    if (sizes.empty()) sizes.insert(fixed_sizes_.size() == 1 ? *fixed_sizes_.begin() : largest);
+    if (sizes.empty()) sizes.insert(largest);
     for (const std::string& topic : topics)
       if (internal_.contains(topic) && !fixed_.contains(topic)) decided_[topic] = *sizes.begin();
     return {};
@@ -174,7 +184,6 @@ class Sizing {
   std::map<std::string, const TopicInfo*> internal_;
   std::map<std::string, int32_t> decided_;  // 0: not yet
   std::map<std::string, int32_t> fixed_;    // by the application
-  std::set<int32_t> fixed_sizes_;
   size_t look_ups_ = 0;
 };
 
@@ -201,7 +210,8 @@ const Subtopology* Topology::find(const Uuid& source) const {
 bool Topology::is_same(const Topology& other) const {
   return value.epoch == other.value.epoch &&
          std::ranges::equal(places, other.places, [&](const auto& own, const auto& theirs) {
-           return value.subtopologies[own.second] == other.value.subtopologies[theirs.second];
+           return with_sorted_copartition_groups(value.subtopologies[own.second]) ==
+                  with_sorted_copartition_groups(other.value.subtopologies[theirs.second]);
          });
 }
 

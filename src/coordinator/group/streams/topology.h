@@ -26,7 +26,7 @@ struct Topology {
   explicit Topology(wire::StreamsGroupTopologyValue given);
   // Null when there is none.
   const Subtopology* find(const Uuid& source) const;
-  // The order of the subtopologies does not count.
+  // Ignores the order of the subtopologies, of their copartition groups, and within those.
   bool is_same(const Topology& other) const;
 };
 
