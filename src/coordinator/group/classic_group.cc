@@ -60,6 +60,12 @@ ClassicMember* ClassicGroup::member(const std::string& id) {
   return found == members_.end() ? nullptr : &found->second;
 }
 
+std::map<std::string, Bytes> ClassicGroup::assignments() const {
+  std::map<std::string, Bytes> assignments;
+  for (const auto& [id, member] : members_) assignments[id] = member.assignment;
+  return assignments;
+}
+
 const std::string* ClassicGroup::static_member(const std::string& instance_id) const {
   const auto found = static_members_.find(instance_id);
   return found == static_members_.end() ? nullptr : &found->second;
@@ -133,6 +139,7 @@ ClassicGroup::Fenced ClassicGroup::replace_static_member(const std::string& inst
   const Fenced fenced{take_join(member), std::exchange(member.sync, std::nullopt)};
   member.id = new_id;
   member.is_new = false;
+  member.awaits_id = true;
   node.key() = new_id;
   members_.insert(std::move(node));
   if (is_leader(old_id)) leader_ = new_id;

@@ -9,7 +9,8 @@
 //   any --deleted--> Dead (the object is gone then)
 //
 // Values and rules only. Timers, answers and records are the shard's (coordinator/group/shard.h), which names a waiting request by
-// its token here. What survives a restart is the GroupMetadata record alone: a group with members comes back Stable.
+// its token here. What survives a restart is the GroupMetadata record alone: a group with members comes back Stable,
+// or PreparingRebalance if that record names no leader.
 
 #pragma once
 
@@ -46,6 +47,7 @@ struct ClassicMember {
   std::optional<Waiting> join;  // its JoinGroup that waits for the phase to end; in a group, only the group changes it
   std::optional<Waiting> sync;  // its SyncGroup that waits for the leader's
   bool is_new = false;          // has not completed a rebalance yet: only the join timeout keeps it
+  bool awaits_id = false;       // a static member whose JoinGroup response will tell it a new member id
 
   bool is_static() const { return instance_id.has_value(); }
   // nullptr when the member does not support the protocol.
@@ -84,6 +86,8 @@ class ClassicGroup {
 
   const std::map<std::string, ClassicMember>& members() const { return members_; }
   ClassicMember* member(const std::string& id);
+  // Returns those of the last completed rebalance, by member id.
+  std::map<std::string, Bytes> assignments() const;
   bool has_member(const std::string& id) const { return members_.contains(id); }
   // The member that holds the instance id now; nullptr when none does.
   const std::string* static_member(const std::string& instance_id) const;

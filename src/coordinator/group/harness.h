@@ -37,7 +37,7 @@ struct Topics {
 };
 
 struct Harness {
-  explicit Harness(Configuration configuration = {}) : shard(configuration, topics.metadata, activity, 42) {
+  explicit Harness(Configuration configuration = {}, uint64_t seed = 42) : shard(configuration, topics.metadata, activity, seed) {
     now.monotonic.nanoseconds = 1'000'000'000'000;
     now.wall.milliseconds = 1'700'000'000'000;
   }

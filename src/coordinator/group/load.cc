@@ -91,7 +91,10 @@ Result<ClassicGroup> classic_group_of(const std::string& id, BytesView bytes) {
   }
   std::optional<std::string> protocol_type;
   if (!value.protocol_type.empty()) protocol_type = value.protocol_type;
-  return ClassicGroup(id, value.generation, std::move(protocol_type), value.protocol, value.leader, value.current_state_timestamp, std::move(members));
+  ClassicGroup group(id, value.generation, std::move(protocol_type), value.protocol, value.leader, value.current_state_timestamp, std::move(members));
+  // See rebalancing_group_record.
+  if (value.protocol && !value.leader && group.is(ClassicState::STABLE)) group.transition_to(ClassicState::PREPARING_REBALANCE, value.current_state_timestamp);
+  return group;
 }
 
 Result<void> load_modern(std::map<std::string, GroupPointer>& groups, RecordKind kind, const ParsedKey& key, std::optional<BytesView> value) {
@@ -160,7 +163,7 @@ void Shard::finish_loading(Now now) {
   for (const auto& [id, group] : state_.groups()) {
     take_up(group);
     const ClassicGroup* classic = as_classic(group);
-    if (classic && classic->members().size() > static_cast<size_t>(configuration_.group_size_max)) too_large.push_back(group);
+    if (classic && classic->can_rebalance() && classic->members().size() > static_cast<size_t>(configuration_.group_size_max)) too_large.push_back(group);
   }
   // Members of a group that has outgrown its limit may commit before somebody is turned away.
   for (const GroupPointer& group : too_large) prepare_rebalance(group, "the group is larger than group.max.size");

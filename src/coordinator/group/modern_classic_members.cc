@@ -102,9 +102,12 @@ bool ModernGroups::store_as_classic(Edit& edit, bool rebalances) {
   shard_.note(classic.id(), "Converted the consumer group to a classic group");
   Shard::Operation operation;
   shard_.remove_group(classic.id(), operation);
-  std::map<std::string, Bytes> assignments;
-  for (const auto& [id, member] : classic.members()) assignments[id] = member.assignment;
-  operation.records.push_back(group_metadata_record(classic, assignments));
+  // A member that was told another protocol may not have sent its SyncGroup yet.
+  for (const auto& [id, member] : classic.members())
+    if (before.members.contains(id) && member.protocols.front().name != classic.protocol()) rebalances = true;
+  // The record no longer has the member that is gone, so nothing else would make the next coordinator rebalance.
+  operation.records.push_back(rebalances ? rebalancing_group_record(classic, classic.generation())
+                                         : group_metadata_record(classic, classic.assignments()));
   shard_.state_.set_group(classic.id(), group, operation.journal);
   shard_.write(std::move(operation), std::nullopt);
   shard_.take_up(group);

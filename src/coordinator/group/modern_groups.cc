@@ -51,6 +51,10 @@ void ModernGroups::on_heartbeat(const Request& request, const Heartbeat& body, G
   beat.client_host = request.client_host;
   beat.rights = request.rights;
   auto result = [&]() -> Result<Response> {
+    // The removal of this member may have made the group a classic one. GROUP_ID_NOT_FOUND would end the client.
+    if (type == GroupType::CONSUMER && beat.epoch > joining_epoch && as_classic(shard_.state_.find(body.group_id)))
+      return fail(ErrorCode::UNKNOWN_MEMBER_ID, "Group {} is a classic group now, and has no member {}. Join again.",
+                  body.group_id, beat.member_id);
     TRY(Edit edit, open(body.group_id, type, beat.joins()));
     if constexpr (std::is_same_v<Response, StreamsAnswer>)
       if (body.shutdown_application && edit.soft().shutdown_by.empty()) edit.soft().shutdown_by = beat.member_id;

@@ -44,7 +44,7 @@ wire::DescribeGroupsResponse describe_classic_groups(const CommittedView& view, 
       entry.group_instance_id = member.instance_id;
       entry.client_id = member.client_id;
       entry.client_host = member.client_host;
-      entry.member_assignment = member.assignment;
+      if (is_stable) entry.member_assignment = member.assignment;
       const Bytes* metadata = is_stable && classic->protocol() ? member.metadata(*classic->protocol()) : nullptr;
       if (metadata) entry.member_metadata = *metadata;
     }

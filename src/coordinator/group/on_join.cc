@@ -158,6 +158,7 @@ void Shard::add_member(const Request& request, const wire::JoinGroupRequest& joi
   member.protocols = join.protocols;
   member.join = waiting_of(request);
   member.is_new = true;
+  member.awaits_id = member.is_static();
   if (classic.is(ClassicState::PREPARING_REBALANCE) && classic.previous_state() == ClassicState::EMPTY) classic.set_new_member_added(true);
   const std::string joined = fmt::format("{} joined{}", member_text(member_id, member), client_reason(join.reason));
   note(classic.id(), joined);
@@ -187,10 +188,8 @@ void Shard::replace_static_member(const Request& request, const wire::JoinGroupR
     case ClassicState::STABLE: {
       if (classic.protocol() != classic.select_protocol()) return rebalance_or_complete_join(group, replaced);
       // The assignment stays, only its owner's id is another: no rebalance, but the new id must outlive a restart.
-      std::map<std::string, Bytes> assignments;
-      for (const auto& [id, entry] : classic.members()) assignments[id] = entry.assignment;
       Operation operation;
-      operation.records.push_back(group_metadata_record(classic, assignments));
+      operation.records.push_back(group_metadata_record(classic, classic.assignments()));
       return write(std::move(operation), ReplaceStaticMember{group, before, new_id, leader_before, waiting});
     }
     case ClassicState::COMPLETING_REBALANCE: return prepare_rebalance(group, replaced);
@@ -221,6 +220,7 @@ void Shard::finish_replacement(ReplaceStaticMember& replace, ErrorCode error) {
     schedule_heartbeat(classic, restored);
     return;
   }
+  member->awaits_id = false;
   schedule_heartbeat(classic, *member);  // the timer may have run out while the request waited
   const bool may_skip = replace.waiting.version >= version_skips_assignment;
   const bool is_leader = classic.is_leader(replace.new_id);

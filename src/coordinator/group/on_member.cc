@@ -13,9 +13,10 @@ bool differs(const std::optional<std::string>& said, const std::optional<std::st
 ErrorCode validate_sync(const ClassicGroup& group, const wire::SyncGroupRequest& sync) {
   if (const ErrorCode error = group.validate_member(sync.member_id, sync.group_instance_id); error != ErrorCode::NONE) return error;
   if (sync.generation_id != group.generation()) return ErrorCode::ILLEGAL_GENERATION;
-  if (differs(sync.protocol_type, group.protocol_type()) || differs(sync.protocol_name, group.protocol()))
-    return ErrorCode::INCONSISTENT_GROUP_PROTOCOL;
-  return group.is(ClassicState::PREPARING_REBALANCE) ? ErrorCode::REBALANCE_IN_PROGRESS : ErrorCode::NONE;
+  if (differs(sync.protocol_type, group.protocol_type())) return ErrorCode::INCONSISTENT_GROUP_PROTOCOL;
+  // The name is checked last, because a consumer group that has become this one may have told the member another.
+  if (group.is(ClassicState::PREPARING_REBALANCE)) return ErrorCode::REBALANCE_IN_PROGRESS;
+  return differs(sync.protocol_name, group.protocol()) ? ErrorCode::INCONSISTENT_GROUP_PROTOCOL : ErrorCode::NONE;
 }
 
 }  // namespace
@@ -36,9 +37,10 @@ void Shard::on_sync(const Request& request, const wire::SyncGroupRequest& sync) 
     response.assignment = member.assignment;
     return answer(request.token, std::move(response));
   }
-  if (member.sync) answer(member.sync->token, error_response(sync, member.sync->version, ErrorCode::REBALANCE_IN_PROGRESS));
-  member.sync = Waiting{request.token, request.version};
-  if (!classic->is_leader(member.id)) return;
+  const auto earlier = std::exchange(member.sync, Waiting{request.token, request.version});
+  if (earlier) answer(earlier->token, error_response(sync, earlier->version, ErrorCode::REBALANCE_IN_PROGRESS));
+  // The members get the assignment of the leader's first request. A second one would replace it in the log only.
+  if (!classic->is_leader(member.id) || earlier) return;
 
   StoreAssignment store{group, sync.generation_id, {}};
   for (const auto& assignment : sync.assignments) store.assignments[assignment.member_id] = assignment.assignment;

@@ -32,10 +32,8 @@ void Shard::prepare_rebalance(const GroupPointer& group, std::string_view reason
   ClassicGroup& classic = *as_classic(group);
   note(classic.id(), fmt::format("Preparing to rebalance group {} in state {} with old generation {} (reason: {})", log_word(classic.id()),
                                  state_name(classic.state()), classic.generation(), reason));
-  if (classic.is(ClassicState::COMPLETING_REBALANCE)) {
-    for (const auto& [id, member] : classic.members()) classic.member(id)->assignment.clear();
-    propagate_assignment(classic, ErrorCode::REBALANCE_IN_PROGRESS);
-  }
+  // The members keep their last assignments, which cooperative ones still consume.
+  if (classic.is(ClassicState::COMPLETING_REBALANCE)) propagate_assignment(classic, ErrorCode::REBALANCE_IN_PROGRESS);
   classic.clear_pending_sync();
   cancel(TimerKey::Kind::SYNC, classic.id());
   const bool is_initial = classic.is(ClassicState::EMPTY);
@@ -89,10 +87,19 @@ void Shard::complete_join(const GroupPointer& group) {
   }
   std::vector<std::string> ids;
   for (const auto& [id, member] : classic.members()) ids.push_back(id);
+  // A static member learns its new id only when that is stored. The next coordinator would otherwise know its instance
+  // by an older id, and fence it. Before the first generation there is no older id.
+  const int32_t last_generation = classic.generation() - 1;
+  const bool stores_ids = last_generation > 0 && std::ranges::any_of(classic.members(), [](const auto& entry) { return entry.second.awaits_id; });
+  if (stores_ids) write({.records = {rebalancing_group_record(classic, last_generation)}}, std::nullopt);
   for (const std::string& id : ids) {
     ClassicMember& member = *classic.member(id);
-    if (const auto waiting = classic.take_join(member))
-      answer_join(*waiting, current_generation(classic, id, classic.is_leader(id)));
+    const bool awaits_id = std::exchange(member.awaits_id, false);
+    if (const auto waiting = classic.take_join(member)) {
+      auto response = current_generation(classic, id, classic.is_leader(id));
+      if (stores_ids && awaits_id) answer_in_order(waiting->token, waiting->version, std::move(response));
+      else answer_join(*waiting, std::move(response));
+    }
     schedule_heartbeat(classic, member);
     member.is_new = false;
   }

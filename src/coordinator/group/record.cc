@@ -48,23 +48,7 @@ Bytes group_key(const std::string& group) {
   return key_bytes(RecordType::GROUP_METADATA, message);
 }
 
-}  // namespace
-
-Record offset_commit_record(const OffsetKey& key, const OffsetAndMetadata& value) {
-  wire::OffsetCommitValue message;
-  message.offset = value.offset;
-  message.leader_epoch = value.leader_epoch;
-  message.metadata = value.metadata;
-  message.commit_timestamp = value.commit_timestamp;
-  message.expire_timestamp = value.expire_timestamp;
-  message.topic_id = value.topic_id;
-  const int16_t version = value.expire_timestamp >= 0 ? offset_commit_version_with_expiry : offset_commit_version;
-  return {offset_key(key), with_number(version, message, version)};
-}
-
-Record offset_tombstone(const OffsetKey& key) { return {offset_key(key), std::nullopt}; }
-
-Record group_metadata_record(const ClassicGroup& group, const std::map<std::string, Bytes>& assignments) {
+wire::GroupMetadataValue group_value(const ClassicGroup& group, const std::map<std::string, Bytes>& assignments) {
   wire::GroupMetadataValue value;
   value.protocol_type = group.protocol_type().value_or("");
   value.generation = group.generation();
@@ -85,6 +69,33 @@ Record group_metadata_record(const ClassicGroup& group, const std::map<std::stri
     entry.subscription = *subscription;
     if (const auto assignment = assignments.find(id); assignment != assignments.end()) entry.assignment = assignment->second;
   }
+  return value;
+}
+
+}  // namespace
+
+Record offset_commit_record(const OffsetKey& key, const OffsetAndMetadata& value) {
+  wire::OffsetCommitValue message;
+  message.offset = value.offset;
+  message.leader_epoch = value.leader_epoch;
+  message.metadata = value.metadata;
+  message.commit_timestamp = value.commit_timestamp;
+  message.expire_timestamp = value.expire_timestamp;
+  message.topic_id = value.topic_id;
+  const int16_t version = value.expire_timestamp >= 0 ? offset_commit_version_with_expiry : offset_commit_version;
+  return {offset_key(key), with_number(version, message, version)};
+}
+
+Record offset_tombstone(const OffsetKey& key) { return {offset_key(key), std::nullopt}; }
+
+Record group_metadata_record(const ClassicGroup& group, const std::map<std::string, Bytes>& assignments) {
+  return {group_key(group.id()), with_number(group_metadata_version, group_value(group, assignments), group_metadata_version)};
+}
+
+Record rebalancing_group_record(const ClassicGroup& group, int32_t generation) {
+  wire::GroupMetadataValue value = group_value(group, group.assignments());
+  value.generation = generation;
+  value.leader.reset();
   return {group_key(group.id()), with_number(group_metadata_version, value, group_metadata_version)};
 }
 

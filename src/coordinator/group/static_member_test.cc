@@ -24,6 +24,19 @@ struct Static {
   }
 };
 
+TEST(StaticMember, AnIdFromARebalanceIsToldOnlyWhenTheNextCoordinatorWillKnowIt) {
+  Static s;
+  s.h.begin_join("g");
+  s.h.commits_at_once = false;
+  const Token restarted = s.h.send(s.h.join_request("g", "", "inst"), 9);
+  EXPECT_FALSE(s.h.is_answered(restarted));
+  s.h.commit();
+  Harness next;
+  s.h.reload_into(next);
+  EXPECT_EQ(next.heartbeat("g", s.h.reply<JoinResponse>(restarted).member_id, 1, "inst"), ErrorCode::REBALANCE_IN_PROGRESS);
+  EXPECT_EQ(next.heartbeat("g", s.member, 1, "inst"), ErrorCode::FENCED_INSTANCE_ID);
+}
+
 TEST(StaticMember, RestartTakesItsPlaceWithoutARebalance) {
   Static s;
   const auto again = s.h.reply<JoinResponse>(s.h.send(s.h.join_request("g", "", "inst"), 9));
@@ -87,6 +100,7 @@ TEST(StaticMember, RestartJoinsARebalanceThatBeginsBeforeItsWriteEnds) {
     if (write_fails) h.fail_next(ErrorCode::NOT_ENOUGH_REPLICAS);
     else h.write_next(), h.perform();
     EXPECT_FALSE(h.is_answered(restarted));
+    h.appends_at_once = true;
     join("second", h.reply<JoinResponse>(second).member_id, both);
     EXPECT_EQ(h.reply<JoinResponse>(restarted).protocol_name, "sticky");
     EXPECT_EQ(h.reply<JoinResponse>(restarted).members.size(), 3u);

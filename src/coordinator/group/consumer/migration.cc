@@ -68,9 +68,18 @@ bool has_common_protocol(const ModernGroup& group, const std::vector<Protocol>& 
   return !common.empty();
 }
 
-Result<void> upgrade_member(Edit& edit, const ClassicGroup& classic, const ClassicMember& member) {
+// A member of a classic group, with the partitions that it may be consuming.
+struct Converted {
+  std::string id;
+  MemberMetadata profile;
+  Assignment assigned;  // by the last completed rebalance
+  Assignment reported;  // as owned, in its last JoinGroup
+  int32_t reported_generation = -1;
+};
+
+Result<Converted> read_member(const ClassicGroup& classic, const ClassicMember& member, const Metadata& metadata) {
   constexpr ErrorCode refused = ErrorCode::GROUP_ID_NOT_FOUND;
-  CurrentAssignment progress{classic.generation(), classic.generation(), MemberState::STABLE, {}, {}};
+  Converted converted{member.id};
   if (!member.assignment.empty()) {
     TRY(const auto assignment, read_embedded<wire::ConsumerProtocolAssignment>(member.assignment, refused));
     if (assignment.user_data && !assignment.user_data->empty())
@@ -78,24 +87,57 @@ Result<void> upgrade_member(Edit& edit, const ClassicGroup& classic, const Class
                   "Classic group {} cannot become a consumer group: its assignor has data of its own. Change to a "
                   "standard assignor first.",
                   classic.id());
-    progress.assigned = from_named_topics(assignment.assigned_partitions, edit.metadata, progress.epoch);
-    // Nothing keeps a classic leader from giving a partition away twice.
-    std::erase_if(progress.assigned, [&](const Unit& unit) { return edit.group().index.holders.contains(unit); });
+    converted.assigned = from_named_topics(assignment.assigned_partitions, metadata, classic.generation());
   }
-  const Bytes* chosen = member.metadata(classic.protocol().value_or(""));
-  TRY(const auto subscription,
-      read_embedded<wire::ConsumerProtocolSubscription>(chosen ? *chosen : member.protocols.front().metadata, refused));
-  MemberMetadata profile;
+  // In a consumer group, a member's first protocol is the one that its last JoinGroup response has named.
+  std::vector<Protocol> protocols = member.protocols;
+  const auto selected = std::ranges::find(protocols, classic.protocol().value_or(""), &Protocol::name);
+  if (selected != protocols.end()) std::rotate(protocols.begin(), selected, selected + 1);
+  TRY(const auto subscription, read_embedded<wire::ConsumerProtocolSubscription>(protocols.front().metadata, refused));
+  converted.reported = from_named_topics(subscription.owned_partitions, metadata, classic.generation());
+  converted.reported_generation = subscription.generation_id;
+  MemberMetadata& profile = converted.profile;
   profile.instance_id = member.instance_id;
   profile.client_id = member.client_id;
   profile.client_host = member.client_host;
   profile.rebalance_timeout_ms = member.rebalance_timeout_ms;
-  profile.classic = MemberMetadata::Classic{member.session_timeout_ms, member.protocols};
+  profile.classic = MemberMetadata::Classic{member.session_timeout_ms, std::move(protocols)};
   subscribe(profile, subscription);
-  edit.set_profile(member.id, profile);
-  edit.set_target(member.id, progress.assigned);
-  edit.set_progress(member.id, progress);
-  return {};
+  return converted;
+}
+
+// Adds the members, and gives each existing partition to one at most. A cooperative member still consumes a partition
+// that is in no assignment while it moves, so it has to revoke that one first. Returns false if it has to take a
+// partition out of an assignment, because a classic leader may assign one twice, or one that no longer exists.
+bool add_members(Edit& edit, std::vector<Converted> members, int32_t generation) {
+  std::set<Unit> taken;
+  const auto take = [&](Assignment& units) {
+    return std::erase_if(units, [&](const Unit& unit) {
+      const bool exists = edit.metadata.has_partition(*edit.metadata.topic_name(unit.source), unit.partition);
+      return !exists || !taken.insert(unit).second;
+    });
+  };
+  // A member that has missed a rebalance may report a partition that another one has got since.
+  std::ranges::stable_sort(members, std::greater(), &Converted::reported_generation);
+  size_t dropped = 0;
+  for (Converted& member : members) dropped += take(member.assigned);
+  for (Converted& member : members) {
+    take(member.reported);
+    const MemberState state = member.reported.empty() ? MemberState::STABLE : MemberState::UNREVOKED;
+    edit.set_profile(member.id, member.profile);
+    edit.set_target(member.id, member.assigned);
+    edit.set_progress(member.id, {generation, generation, state, member.assigned, member.reported});
+  }
+  return dropped == 0;
+}
+
+bool has_target_for_each_partition(const Edit& edit) {
+  std::map<Uuid, int32_t> counts;
+  for (const auto& [id, target] : edit.group().targets)
+    for (const Unit& unit : *target) ++counts[unit.source];
+  for (const auto& topic : edit.group().index.topics)
+    if (counts[edit.metadata.topic_id(topic.key)] < edit.metadata.partition_count(topic.key)) return false;
+  return true;
 }
 
 template <class Asked>
@@ -119,14 +161,16 @@ Result<void> upgrade(Edit& edit, const ClassicGroup& classic) {
   if (!classic.uses_consumer_protocol()) return refuse("its members are not consumers");
   if (std::cmp_greater(classic.members().size(), edit.protocol().size_max))
     return refuse("it is larger than group.consumer.max.size");
+  std::vector<Converted> members;
   for (const auto& [id, member] : classic.members()) {
-    TRY_VOID(upgrade_member(edit, classic, member));
+    TRY(members.emplace_back(), read_member(classic, member, edit.metadata));
   }
+  const bool is_intact = add_members(edit, std::move(members), classic.generation());
   GroupHeader header;
   header.epoch = std::max(classic.generation(), 1);
-  // In a rebalance the members' assignments have gaps. Without a hash the group gets new targets, even when who joins
-  // only takes over an instance.
-  if (classic.is(ClassicState::STABLE)) header.metadata_hash = metadata_hash(edit);
+  // Without a hash the group gets new targets, even if the joining member only takes over an instance.
+  if (classic.is(ClassicState::STABLE) && is_intact && has_target_for_each_partition(edit))
+    header.metadata_hash = metadata_hash(edit);
   edit.set_header(header);
   edit.set_assigned(0);
   return {};
@@ -181,9 +225,12 @@ Result<wire::JoinGroupResponse> classic_join(Edit& edit, MemberHeartbeat beat, c
 Result<wire::SyncGroupResponse> classic_sync(const Edit& edit, const wire::SyncGroupRequest& request) {
   TRY(const MemberPointer member, classic_sender(edit.group(), request));
   const std::string& protocol = member->profile.classic->protocols.front().name;
-  if (request.protocol_type.value_or("consumer") != "consumer" || request.protocol_name.value_or(protocol) != protocol)
+  const bool names_other_protocol = request.protocol_name.value_or(protocol) != protocol;
+  const bool is_behind = member->progress.epoch < edit.group().assignment_epoch;
+  // A conversion since the member's JoinGroup may have selected another protocol.
+  if (request.protocol_type.value_or("consumer") != "consumer" || (names_other_protocol && !is_behind))
     return fail(ErrorCode::INCONSISTENT_GROUP_PROTOCOL, "The protocol is {}.", protocol);
-  if (member->progress.epoch < edit.group().assignment_epoch && member->progress.state != MemberState::UNREVOKED)
+  if (is_behind && (names_other_protocol || member->progress.state != MemberState::UNREVOKED))
     return fail(ErrorCode::REBALANCE_IN_PROGRESS, "There is a newer assignment.");
   wire::SyncGroupResponse response;
   response.protocol_type = request.protocol_type;

@@ -58,6 +58,7 @@ void FuzzDriver::stabilize() {
   for (Client& client : clients_) {
     if (client.type != GroupType::CLASSIC || one_in(2)) continue;
     restart(client);
+    if (client.protocols.size() > 1 && one_in(3)) client.protocols.erase(client.protocols.begin());
     join(client);
   }
 }
