@@ -61,6 +61,7 @@ class Broker::ReplicaEvents final : public store::ReplicaListener {
   }
   void on_flushed(Partition& partition) override {
     broker_.replication_->on_flushed(partition);
+    if (partition.leader() == no_node) broker_.lifecycle_->on_log_online(partition.id());
     if (broker_.remote_logs_) broker_.remote_logs_->on_flushed(partition);
   }
   void on_log_start_stored(Partition& partition) override { broker_.replication_->on_log_start_stored(partition.id()); }

@@ -45,7 +45,7 @@ class Lifecycle {
   void on_image();
   // A newer image lacks this process's registration. It may show that the earlier process is fenced.
   void on_image_before_registration();
-  // A log that was offline is open. An election may be waiting for its report.
+  // A log has been opened or flushed. An election may be waiting for its report.
   void on_log_online(const TopicIdPartition& id);
   // The broker has other endpoints now. It registers them with the same incarnation, so it keeps its epoch and its partitions.
   void advertise(std::vector<config::Listener> listeners);

@@ -71,6 +71,9 @@ void LogReporter::add_report(const TopicIdPartition& id, std::vector<wire::LogRe
   const bool is_in_first_recovery =
       partition->log_id().number == 0 && partition->replica().reopening_cause() == partition::Replica::Cause::planned;
   if (is_in_first_recovery) return;
+  // A log that wins with unsynced records could lose them, and its broker would still claim a synced run. A full disk
+  // must not hold the election up.
+  if (partition->awaits_disk() && !partition->has_flush_failed()) return;
   // The resignation of a replica without its folder would end an election that this report had caused.
   const bool is_resigning = partition->replica().folder() == store::FolderState::lost &&
                             partition->replica().has_resigned() &&

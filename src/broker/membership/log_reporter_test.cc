@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/testing/test_broker.h"
+#include "broker/testing/test_requests.h"
 #include "protocol/wire/codec.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
 #include "replica/manager/replica_manager.h"
@@ -96,6 +97,22 @@ TEST(LogReporter, a_missing_folder_is_reported_as_replaced_and_made_only_when_th
   EXPECT_TRUE(test.files->exists("/data/t-0"));
   set_leader(test, topic, -1);
   EXPECT_EQ(take_reports(test).at(0).condition, wire::LogCondition::replaced) << "it has not caught up yet";
+}
+
+TEST(LogReporter, a_log_is_reported_only_when_its_records_are_on_disk) {
+  TestBroker test;
+  test.start();
+  const TopicId topic = test.create_topic("t", 1);
+  test.produce("t", 1000);
+  store::Partition& partition = *test.broker->partitions().hosted({topic, 0});
+  store::Flusher::hold(partition);
+  test.send(produce("t", 0, batch_of({"unsynced"}), 1), 9);
+  set_leader(test, topic, -1);
+  EXPECT_EQ(take_reports(test), Reports{});
+  test.broker->partitions().flusher().release(partition.id());
+  test.pass(0ms);
+  test.pass(0ms);
+  EXPECT_EQ(take_reports(test).at(0).end.offset, 2);
 }
 
 TEST(LogReporter, a_log_whose_recovery_ends_after_the_start_is_reported_then_and_never_as_offline) {
