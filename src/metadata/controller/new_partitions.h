@@ -15,7 +15,7 @@ namespace castellan::controller {
 // A new partition with these replicas: in sync are those that are active, the first of them leads. Nothing when none is.
 std::optional<PartitionState> new_partition(const Context& context, const std::vector<NodeId>& replicas);
 
-// Placed by the striped placer over the brokers that may take replicas. Errors: INVALID_REPLICATION_FACTOR.
+// Placed by placement.h over the brokers that may take replicas. Errors: INVALID_REPLICATION_FACTOR.
 Result<std::vector<PartitionState>> place_partitions(const Context& context, int32_t partitions, int16_t replication_factor);
 // The same one after another: the state is lent. When it fails, `sink` may have had some already.
 using PartitionSink = std::function<void(const PartitionState&)>;

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 #include <map>
-
-#include "common/base/check.h"
+#include <ranges>
+#include <tuple>
 
 namespace castellan::controller {
 
@@ -17,98 +17,94 @@ void shuffle(std::vector<T>& items, Prng& random) {
   for (size_t i = items.size(); i > 1; --i) std::swap(items[i - 1], items[random.below(i)]);
 }
 
-// Brokers that are dealt one after another, each once in a round. A new round begins one broker further.
-class Dealer {
- public:
-  void add(NodeId broker) { brokers_.push_back(broker); }
-  void start(Prng& random) {
-    std::ranges::sort(brokers_);
-    if (!brokers_.empty()) start_ = random.below(brokers_.size());
-  }
-  void shuffle_order(Prng& random) { shuffle(brokers_, random); }
-
-  std::optional<NodeId> next(size_t round) {
-    if (brokers_.empty()) return std::nullopt;
-    if (round != round_) {
-      round_ = round;
-      dealt_ = 0;
-      start_ = (start_ + 1) % brokers_.size();
-    }
-    if (dealt_ == brokers_.size()) return std::nullopt;
-    return brokers_[(start_ + dealt_++) % brokers_.size()];
-  }
-
- private:
-  std::vector<NodeId> brokers_;
-  size_t start_ = 0;
-  size_t dealt_ = 0;
-  size_t round_ = 0;
+struct PlacedBroker {
+  NodeId id;
+  size_t rack = 0;
+  bool fenced = false;
+  int32_t replicas = 0;   // of this topic, with those that it will lead
+  int32_t will_lead = 0;  // partitions that are still to be placed
+  bool is_taken = false;  // by the partition that is being placed
 };
 
-struct Rack {
-  Dealer unfenced;
-  Dealer fenced;
-
-  std::optional<NodeId> next(size_t round) {
-    if (const auto broker = unfenced.next(round)) return broker;
-    return fenced.next(round);
-  }
-};
-
-class Striper {
+// The brokers of one topic's placement.
+class Placer {
  public:
-  Striper(const std::vector<UsableBroker>& brokers, Prng& random) : random_(random) {
-    std::map<std::optional<std::string>, Rack> racks;  // no rack sorts first
+  Placer(const std::vector<UsableBroker>& brokers, Prng& random) : random_(random) {
+    std::map<std::optional<std::string>, size_t> racks;
     for (const UsableBroker& broker : brokers) {
-      Rack& rack = racks[broker.rack];
-      (broker.fenced ? rack.fenced : rack.unfenced).add(broker.id);
-      if (!broker.fenced) ++unfenced_count_;
+      const size_t rack = racks.emplace(broker.rack, racks.size()).first->second;
+      candidates_.push_back({.id = broker.id, .rack = rack, .fenced = broker.fenced});
     }
-    for (auto& [name, rack] : racks) {
-      rack.unfenced.start(random);
-      rack.fenced.start(random);
-      racks_.push_back(std::move(rack));
-    }
-    if (!racks_.empty()) first_rack_ = random.below(racks_.size());
+    taken_in_rack_.resize(racks.size());
   }
 
-  size_t unfenced_count() const { return unfenced_count_; }
+  // Chooses all leaders first, so that the choice of each follower knows what a broker will still lead.
+  std::vector<PlacedBroker*> choose_leaders(size_t partitions) {
+    std::vector<PlacedBroker*> leaders;
+    while (leaders.size() < partitions) std::ranges::copy(round_of_leaders(), std::back_inserter(leaders));
+    leaders.resize(partitions);
+    for (PlacedBroker* leader : leaders) leader->replicas = ++leader->will_lead;
+    return leaders;
+  }
 
-  // Good until the next call.
-  std::span<const NodeId> next(size_t replication_factor) {
-    if (round_ == unfenced_count_ && unfenced_count_ > 1) {
-      shuffle(racks_, random_);
-      for (Rack& rack : racks_) {
-        rack.unfenced.shuffle_order(random_);
-        rack.fenced.shuffle_order(random_);
-      }
-      round_ = 0;
+  // Returns the replicas of one partition. They are valid until the next call.
+  std::span<const NodeId> add_followers(PlacedBroker& leader, size_t replication_factor) {
+    replicas_.clear();
+    std::ranges::fill(taken_in_rack_, 0);
+    for (PlacedBroker& candidate : candidates_) candidate.is_taken = false;
+    take(leader);
+    --leader.will_lead;
+    while (replicas_.size() < replication_factor) {
+      PlacedBroker& follower = best_follower();
+      ++follower.replicas;
+      take(follower);
     }
-    first_rack_ %= racks_.size();
-    std::vector<NodeId>& replicas = replicas_;
-    replicas.clear();
-    size_t leader_rack = first_rack_;
-    while (replicas.empty()) {
-      if (const auto leader = racks_[leader_rack].unfenced.next(round_)) replicas.push_back(*leader);
-      else leader_rack = (leader_rack + 1) % racks_.size();
-    }
-    bool leader_rack_passed = false;  // the rack that gave the leader waits one turn
-    for (size_t rack = first_rack_; replicas.size() < replication_factor; rack = (rack + 1) % racks_.size()) {
-      if (rack == leader_rack && !leader_rack_passed) leader_rack_passed = true;
-      else if (const auto replica = racks_[rack].next(round_)) replicas.push_back(*replica);
-    }
-    ++round_;
-    ++first_rack_;
-    return replicas;
+    return replicas_;
   }
 
  private:
+  // Returns each unfenced broker once. A rack's brokers are at equal distances, so any first part of the round has each
+  // rack in proportion to its size.
+  std::vector<PlacedBroker*> round_of_leaders() {
+    constexpr uint64_t steps = 1 << 20;
+    std::vector<std::vector<PlacedBroker*>> racks(taken_in_rack_.size());
+    for (PlacedBroker& candidate : candidates_) {
+      if (!candidate.fenced) racks[candidate.rack].push_back(&candidate);
+    }
+    std::multimap<uint64_t, PlacedBroker*> by_position;
+    for (std::vector<PlacedBroker*>& rack : racks) {
+      shuffle(rack, random_);
+      const uint64_t offset = random_.below(steps);
+      for (size_t i = 0; i < rack.size(); ++i) by_position.emplace(((i * steps) + offset) / rack.size(), rack[i]);
+    }
+    return std::ranges::to<std::vector>(by_position | std::views::values);
+  }
+
+  // A broker that will lead more has fewer chances left to follow. Other ties are broken at random, so that the partitions of a
+  // failed leader go to many brokers.
+  PlacedBroker& best_follower() {
+    const auto cost = [this](const PlacedBroker& one) {
+      return std::tuple(one.is_taken, taken_in_rack_[one.rack], one.fenced, one.replicas, -one.will_lead);
+    };
+    best_.clear();
+    for (PlacedBroker& candidate : candidates_) {
+      if (!best_.empty() && cost(candidate) < cost(*best_.front())) best_.clear();
+      if (best_.empty() || cost(candidate) == cost(*best_.front())) best_.push_back(&candidate);
+    }
+    return *best_[random_.below(best_.size())];
+  }
+
+  void take(PlacedBroker& candidate) {
+    candidate.is_taken = true;
+    ++taken_in_rack_[candidate.rack];
+    replicas_.push_back(candidate.id);
+  }
+
   Prng& random_;
-  std::vector<Rack> racks_;
+  std::vector<PlacedBroker> candidates_;
+  std::vector<int32_t> taken_in_rack_;
+  std::vector<PlacedBroker*> best_;
   std::vector<NodeId> replicas_;
-  size_t unfenced_count_ = 0;
-  size_t round_ = 0;
-  size_t first_rack_ = 0;
 };
 
 }  // namespace
@@ -118,8 +114,7 @@ Result<void> place_each(const std::vector<UsableBroker>& brokers, int32_t partit
   if (replication_factor <= 0) {
     return fail(ErrorCode::INVALID_REPLICATION_FACTOR, "Invalid replication factor {}: the replication factor must be positive.", replication_factor);
   }
-  Striper striper(brokers, random);
-  if (striper.unfenced_count() == 0) {
+  if (std::ranges::all_of(brokers, &UsableBroker::fenced)) {
     return fail(ErrorCode::INVALID_REPLICATION_FACTOR, "All brokers are currently fenced, or have all their log directories cordoned.");
   }
   if (static_cast<size_t>(replication_factor) > brokers.size()) {
@@ -128,7 +123,9 @@ Result<void> place_each(const std::vector<UsableBroker>& brokers, int32_t partit
                 "directories cordoned.",
                 replication_factor, brokers.size());
   }
-  for (int32_t i = 0; i < partitions; ++i) sink(striper.next(static_cast<size_t>(replication_factor)));
+  Placer placer(brokers, random);
+  for (PlacedBroker* leader : placer.choose_leaders(static_cast<size_t>(std::max(partitions, 0))))
+    sink(placer.add_followers(*leader, static_cast<size_t>(replication_factor)));
   return {};
 }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Which brokers get the replicas of new partitions. Kafka's striped placement (KIP-36): brokers are grouped by rack; each
-// partition begins one rack further than the one before, takes its leader from the first rack that still has an unfenced
-// broker in this round, and its other replicas from the racks in turn, unfenced brokers before fenced ones. When every
-// unfenced broker has led once, all orders are shuffled. So leaders and replicas spread evenly, over racks as far as the
-// brokers allow.
+// Which brokers get the replicas of new partitions (KIP-36). The unfenced brokers lead in turn, so their numbers of leaders
+// differ by at most one. A follower comes from a rack with the fewest replicas of its partition. Among those brokers an
+// unfenced one comes first, and then the one with the fewest replicas of the topic. The numbers of replicas then differ by
+// at most two within a rack, and over all brokers if the racks are equal. Brokers without a rack count as one rack.
+// Apache Kafka's striped placement can give all leaders to a third of the brokers (KAFKA-15354).
 //
 // Pure: the randomness is the caller's generator.
 
