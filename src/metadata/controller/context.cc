@@ -3,8 +3,6 @@
 
 #include "metadata/controller/context.h"
 
-#include <algorithm>
-
 #include "common/config/table.h"
 #include "metadata/controller/sliced_change.h"
 
@@ -41,12 +39,6 @@ int64_t effective_integer(const Context& context, std::string_view topic, config
 bool effective_flag(const Context& context, std::string_view topic, config::BooleanKey key) {
   if (const auto value = dynamic_value(context, topic, key)) return std::get<bool>(*value);
   return context.settings.server->values.boolean(key);
-}
-
-int32_t effective_min_isr(const Context& context, const image::Topic& topic) {
-  const auto configured = static_cast<int32_t>(effective_integer(context, topic.name, "min.insync.replicas"));
-  const image::Partition* first = topic.partition(0);
-  return first == nullptr ? configured : std::min(configured, static_cast<int32_t>(first->replicas().size()));
 }
 
 }  // namespace castellan::controller

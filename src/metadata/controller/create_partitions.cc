@@ -4,6 +4,7 @@
 #include <map>
 
 #include "metadata/controller/new_partitions.h"
+#include "metadata/controller/replication_factor.h"
 #include "metadata/controller/topics.h"
 #include "metadata/image/snapshot.h"
 #include "protocol/wire/messages/create_partitions_request.h"
@@ -30,6 +31,22 @@ Result<std::vector<PartitionState>> manual_partitions(const Context& context, co
   return partitions;
 }
 
+// A broker that cannot create a partition's folder takes its log directory offline. A new topic has too few partitions for that.
+Result<void> check_folder_name(const GrowingTopic& topic) {
+  constexpr size_t max_file_name_bytes = 255;
+  const size_t bytes = fmt::formatted_size("{}-{}", topic.name, topic.count - 1);
+  if (bytes <= max_file_name_bytes) return {};
+  return fail(ErrorCode::INVALID_PARTITIONS, "The folder name of partition {} would have {} characters, and the limit is {}. Use fewer partitions, or a topic with a shorter name.",
+              topic.count - 1, bytes, max_file_name_bytes);
+}
+
+// A partition that is being reassigned counts with the replicas that it will keep.
+size_t target_replication_factor(const image::Topic& topic) {
+  std::vector<size_t> factors;
+  for (const auto& [index, partition] : topic.partitions) factors.push_back(partition.replicas().size() - partition.removing().size());
+  return usual_replication_factor(std::move(factors));
+}
+
 Result<MetadataRecords> add_partitions(const Context& context, const GrowingTopic& topic) {
   const image::Topic* found = context.image.topics.by_name(topic.name);
   if (found == nullptr) return unexpected(error_of(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION));
@@ -38,6 +55,7 @@ Result<MetadataRecords> add_partitions(const Context& context, const GrowingTopi
   if (topic.count < current) {
     return fail(ErrorCode::INVALID_PARTITIONS, "The topic {} currently has {} partition(s); {} would not be an increase.", topic.name, current, topic.count);
   }
+  TRY_VOID(check_folder_name(topic));
   const int32_t additional = topic.count - current;
   if (topic.assignments && topic.assignments->size() != static_cast<size_t>(additional)) {
     return fail(ErrorCode::INVALID_REPLICA_ASSIGNMENT, "Attempted to add {} additional partition(s), but only {} assignment(s) were specified.", additional,
@@ -46,9 +64,8 @@ Result<MetadataRecords> add_partitions(const Context& context, const GrowingTopi
   if (additional > static_cast<int32_t>(records_per_request_max)) {
     return fail(ErrorCode::POLICY_VIOLATION, "Excessively large number of partitions per request.");
   }
-  const image::Partition* first = found->partition(0);
-  if (first == nullptr) return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "Topic {} has no partitions in the metadata, so none can be added", topic.name);
-  const size_t replication_factor = first->replicas().size();
+  if (current == 0) return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "Topic {} has no partitions in the metadata, so none can be added", topic.name);
+  const size_t replication_factor = target_replication_factor(*found);
   TRY(const auto partitions, topic.assignments ? manual_partitions(context, topic, current, replication_factor)
                                                : place_partitions(context, additional, static_cast<int16_t>(replication_factor)));
   TRY_VOID(context.charge_mutations(partitions.size()));

@@ -74,7 +74,8 @@ class Change {
   }
 
   void work_out_elr() {
-    if (target_.isr.size() >= static_cast<size_t>(std::max(rules_.min_isr, 0))) {
+    // The leader caps the minimum by the partition's own replicas too.
+    if (std::ssize(target_.isr) >= std::min<int64_t>(rules_.min_isr, std::ssize(target_.replicas))) {
       elr_.clear();
       return;
     }

@@ -47,7 +47,7 @@ PartitionRules rules_for(const Context& context, const image::Topic& topic, cons
   return {.acceptable_leader = [&context, &partition](NodeId id) { return is_acceptable_leader(context, partition, id, {}); },
           .default_directory = [&context](NodeId id) { return default_directory(context, id); },
           .version = context.metadata_version(),
-          .min_isr = effective_min_isr(context, topic),
+          .min_isr = static_cast<int32_t>(effective_integer(context, topic.name, "min.insync.replicas")),
           .elr_enabled = context.elr_enabled(),
           .acceptable_broker = [&context](NodeId id) { return find_acceptable_broker(context, id, {}) != nullptr; }};
 }

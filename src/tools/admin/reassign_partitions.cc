@@ -80,20 +80,33 @@ Result<std::vector<controller::UsableBroker>> listed_brokers(Invocation& run) {
   return brokers;
 }
 
+// Each partition keeps its own replication factor. One that is moving keeps that of its target.
+std::map<int16_t, Ids> partitions_by_factor(const Topic& topic, const Reassignments& moves) {
+  std::map<int16_t, Ids> by_factor;
+  for (const auto& [index, partition] : topic.partitions) {
+    const auto move = moves.find({topic.name, index});
+    const size_t factor =
+        move == moves.end() ? partition.replicas.size() : move->second.replicas.size() - move->second.removing.size();
+    by_factor[static_cast<int16_t>(factor)].push_back(index);
+  }
+  return by_factor;
+}
+
 Result<void> generate_plan(Invocation& run) {
   TRY(const Names names, topics_to_move(run.value("topics-to-move-json-file")));
   TRY(const auto brokers, listed_brokers(run));
   TRY(const Topics topics, topics_to_reassign(run.admin(), names));
   Prng random(run.environment.entropy.next());
   Plan proposed;
+  // Rights on the topics are enough for --generate.
+  const Reassignments moves = list_reassignments(run.admin()).value_or(Reassignments());
   for (const auto& [name, topic] : topics.by_name) {
-    if (topic.partitions.empty()) continue;
-    const auto factor = static_cast<int16_t>(topic.partitions.begin()->second.replicas.size());
-    const auto placed =
-        controller::place_replicas(brokers, static_cast<int32_t>(topic.partitions.size()), factor, random);
-    if (!placed) return mistake("{}", placed.error().message);
-    for (size_t i = 0; i < placed->size(); ++i) {
-      for (const NodeId id : (*placed)[i]) proposed.replicas[{name, static_cast<int32_t>(i)}].push_back(id.value);
+    for (const auto& [factor, indexes] : partitions_by_factor(topic, moves)) {
+      const auto placed = controller::place_replicas(brokers, static_cast<int32_t>(indexes.size()), factor, random);
+      if (!placed) return mistake("{}", placed.error().message);
+      for (size_t i = 0; i < placed->size(); ++i) {
+        for (const NodeId id : (*placed)[i]) proposed.replicas[{name, indexes[i]}].push_back(id.value);
+      }
     }
   }
   TRY(const Plan current, present_plan(run.admin(), topics, keys_in(proposed.replicas)));

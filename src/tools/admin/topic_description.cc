@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "client/admin/configs.h"
+#include "metadata/controller/replication_factor.h"
 
 namespace castellan::cli::admin {
 namespace {
@@ -34,7 +35,8 @@ struct DescribedTopic {
 
 bool has_asked_trouble(const Invocation& run, const DescribedTopic& described, const PartitionState& partition) {
   const auto setting = std::ranges::find(described.settings, "min.insync.replicas", &Setting::name);
-  const int32_t isr_min = setting == described.settings.end() ? 1 : integer(setting->value.value_or("")).value_or(1);
+  const int32_t wanted = setting == described.settings.end() ? 1 : integer(setting->value.value_or("")).value_or(1);
+  const int64_t isr_min = std::min<int64_t>(wanted, std::ssize(partition.replicas));  // as the leader does
   const bool led = described.is_led(partition);
   return (run.has("under-replicated-partitions") && partition.isr.size() < described.replication_factor(partition)) ||
          (run.has("unavailable-partitions") && !led) ||
@@ -81,7 +83,8 @@ void print_topic(Invocation& run, const DescribedTopic& described) {
     configs.set(setting.name, setting.value);
   }
   if (only_settings && overrides.empty()) return;
-  const size_t factor = topic.partitions.empty() ? 0 : described.replication_factor(topic.partitions.begin()->second);
+  const auto factor_of = [&](const auto& entry) { return described.replication_factor(entry.second); };
+  const size_t factor = controller::usual_replication_factor(topic.partitions | std::views::transform(factor_of));
   std::string text;
   if (!only_trouble) {
     text = fmt::format("Topic: {}{}\tPartitionCount: {}\tReplicationFactor: {}\tConfigs: {}\n", topic.name,
