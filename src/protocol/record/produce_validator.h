@@ -52,7 +52,6 @@ class ProduceValidator {
     int32_t records = 0;
     int64_t decompressed = 0;
     int64_t max_timestamp = no_timestamp;
-    bool offsets_consecutive = true;
     std::vector<RecordError> errors;
     bool timestamp_error = false;
   };

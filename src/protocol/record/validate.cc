@@ -82,6 +82,12 @@ std::expected<BatchView, ProduceFailure> check_shape(BytesView records, const Pr
 }
 
 void check_record(const BatchView& batch, const Record& record, int32_t index, const ProduceRules& rules, int64_t now, Inspection& inspection) {
+  // A consumer continues behind the offset of the last record that it has seen, so it would skip those of later batches.
+  if (record.offset_delta != index) {
+    inspection.errors.push_back({index, fmt::format("Record {0} of the batch has the offset delta {1}, and it must be {0}. Its partition is {2}", index,
+                                                    record.offset_delta, rules.topic_partition)});
+    return;
+  }
   if (rules.compacted && record.key_size < 0) {
     inspection.errors.push_back({index, "Compacted topic cannot accept message without key in topic partition " + rules.topic_partition});
     return;
@@ -165,10 +171,6 @@ ProduceValidator::Progress ProduceValidator::step(size_t budget) {
       result_ = refuse(std::move(progress).error(), rules_);
     } else if (!inspection_.errors.empty()) {
       result_ = rejected(std::move(inspection_));
-    } else if (!builder_ && BatchView(batch_).compression() != Compression::none && !inspection_.offsets_consecutive) {
-      // Offsets with gaps or out of order inside a compressed batch: the records are counted anew. Uncompressed ones are taken as
-      // they are, as Kafka takes them.
-      begin_pass(true);
     } else {
       result_ = conclude();
     }
@@ -207,7 +209,6 @@ Result<ProduceValidator::Progress> ProduceValidator::inspect(size_t budget) {
       return fail(ErrorCode::MESSAGE_TOO_LARGE, "the records are more than {} bytes when they are decompressed", decompressed_limit);
     check_record(batch, record, index, rules_, now_, inspection_);
     inspection_.max_timestamp = std::max(inspection_.max_timestamp, record.timestamp);
-    if (record.offset_delta != index) inspection_.offsets_consecutive = false;
     // A batch that is too large already is refused in the end. It must not take more memory until then.
     if (builder_ && inspection_.errors.empty() && builder_->size() <= static_cast<uint32_t>(rules_.max_message_bytes))
       builder_->append_record(index, record);

@@ -191,19 +191,15 @@ TEST(Validate, every_codec_becomes_every_other_and_the_records_stay_equal) {
   }
 }
 
-TEST(Validate, gaps_inside_a_compressed_batch_are_counted_anew) {
-  BatchBuilder builder({.compression = Compression::gzip});
-  builder.append_at(0, 1, as_bytes("a"), std::nullopt);
-  builder.append_at(2, 1, as_bytes("b"), std::nullopt);
-  Bytes bytes = with<int32_t>(builder.finish(), header::last_offset_delta, 1);
-  const auto result = validate_produce(bytes, {}, now);
-  ASSERT_TRUE(result.has_value()) << result.error().error.message;
-  EXPECT_FALSE(result->rebuilt.empty());
-  RecordReader reader{BatchView(result->batch)};
-  Record record;
-  for (int32_t i = 0; i < 2; ++i) {
-    ASSERT_TRUE(*reader.next(record));
-    EXPECT_EQ(record.offset_delta, i);
+TEST(Validate, an_offset_delta_that_is_not_the_index_of_its_record_is_refused) {
+  for (const Compression codec : {Compression::none, Compression::gzip}) {
+    for (const std::vector<int32_t>& deltas : {std::vector{5}, {0, 2}, {1, 2}}) {
+      BatchBuilder builder({.compression = codec});
+      for (const int32_t delta : deltas) builder.append_at(delta, 1, as_bytes("a"), std::nullopt);
+      const Bytes bytes = with<int32_t>(builder.finish(), header::last_offset_delta, static_cast<int32_t>(deltas.size()) - 1);
+      EXPECT_EQ(outcome(bytes), ErrorCode::INVALID_RECORD);
+      EXPECT_EQ(outcome(bytes, {.compression = Compression::zstd}), ErrorCode::INVALID_RECORD) << "when it is compressed anew";
+    }
   }
 }
 
