@@ -115,7 +115,8 @@ wire::ListOffsetsResponse list_offsets(Broker& broker, const Rights& rights, int
   for (const auto& topic : body.topics) {
     auto& topic_response = response.topics.emplace_back();
     topic_response.name = topic.name;
-    const bool allowed = allows_records(rights, AclOperation::DESCRIBE, topic.name);
+    // A replica sees offsets that are not committed, and can start work on a tiered partition.
+    const bool allowed = body.replica_id == -1 ? allows_records(rights, AclOperation::DESCRIBE, topic.name) : rights.has(AclOperation::CLUSTER_ACTION);
     for (const auto& asked : topic.partitions) {
       int& left = times[{topic.name, asked.partition_index}];
       if (left == 0) continue;  // a duplicate that has been refused

@@ -92,5 +92,17 @@ TEST(AddressRange, HoldsTheAddressesOfItsFamilyThatBeginLikeIt) {
     EXPECT_FALSE(AddressRange::parse(text)) << text;
 }
 
+TEST(AddressRange, EverySpellingOfAnAddressIsTheSame) {
+  for (const char* text : {"127.000.000.001", "::ffff:127.0.0.1", "::FFFF:7f00:1", "0:0:0:0:0:ffff:127.00.0.01",
+                           "[::ffff:127.0.0.1]", "::ffff:127.0.0.1/128"})
+    EXPECT_EQ(AddressRange::parse(text), AddressRange::parse("127.0.0.1").value()) << text;
+  EXPECT_EQ(AddressRange::parse("010.0.0.0/8"), AddressRange::parse("10.0.0.0/8").value()) << "not octal";
+  EXPECT_EQ(AddressRange::parse("::ffff:10.0.0.0/104"), AddressRange::parse("10.0.0.0/8").value());
+  EXPECT_EQ(AddressRange::parse("[fe80::1%eth0]"), AddressRange::parse("FE80:0:0:0:0:0:0:0001").value());
+  EXPECT_TRUE(AddressRange::parse("::ffff:0:0/80").value().is_v6);
+  for (const char* text : {"0256.0.0.1", "1..0.1", "0x7f.0.0.1", ".", "[", "[]"})
+    EXPECT_FALSE(AddressRange::parse(text)) << text;
+}
+
 }  // namespace acl_index_test
 }  // namespace castellan::security

@@ -48,6 +48,28 @@ class AuthorizationTest(unittest.TestCase):
             partition = answer["Responses"][0]["Partitions"][0]
             self.assertEqual((partition["ErrorCode"], partition["Records"]), (TOPIC_DENIED, b""))
 
+    def test_only_a_broker_lists_the_offsets_of_a_replica(self):
+        def errors():
+            topics = [{"Name": "pay-in", "Partitions": [{"Timestamp": -1, "CurrentLeaderEpoch": -1}]}]
+            answers = [ask(self.client, "ListOffsets", 7, ReplicaId=asker, Topics=topics) for asker in (-1, -2, 7)]
+            return [answer["Topics"][0]["Partitions"][0]["ErrorCode"] for answer in answers]
+
+        self.grant("describe topic pay-in")
+        self.assertEqual(errors(), [0, TOPIC_DENIED, TOPIC_DENIED])
+        self.grant("cluster_action cluster")
+        self.assertEqual(errors(), [0, 0, 0])
+
+    def test_a_denial_holds_for_each_spelling_of_its_host(self):
+        def error(name):
+            return ask(self.client, "Fetch", 13, Topics=[topic("", self.ids[name])])["Responses"][0]["Partitions"][0]
+
+        self.grant("read topic pay*")
+        padded = ".".join(octet.zfill(3) for octet in self.host.split("."))
+        for name, host in ("pay-in", f"::ffff:{self.host}"), ("pay-out", padded):
+            self.assertEqual(error(name)["ErrorCode"], 0)
+            acls.grant(self.admin, f"deny read topic {name}", host=host)
+            self.assertEqual(error(name)["ErrorCode"], TOPIC_DENIED, host)
+
     def test_a_session_without_news_loses_a_right(self):
         self.grant("read topic pay*")
         session = ask(self.client, "Fetch", 13, SessionEpoch=0, Topics=[topic("", self.ids["pay-idle"])])["SessionId"]
