@@ -58,7 +58,9 @@ Result<std::string> substituted(const pcre2_code* code, std::string_view text, s
 }
 
 // Java takes as many digits behind a $ as name a group, and escapes with a backslash.
-std::string in_pcre_form(std::string_view replacement, uint32_t groups) {
+std::string in_pcre_form(std::string_view replacement, const pcre2_code& code) {
+  uint32_t groups = 0;
+  pcre2_pattern_info(&code, PCRE2_INFO_CAPTURECOUNT, &groups);
   const auto digit_at = [&](size_t at) {
     return at < replacement.size() && replacement[at] >= '0' && replacement[at] <= '9';
   };
@@ -97,9 +99,11 @@ Result<bool> Pattern::matches(std::string_view text) const {
 }
 
 Result<std::string> Pattern::replace(std::string_view text, std::string_view replacement, bool all) const {
-  uint32_t groups = 0;
-  pcre2_pattern_info(code_.get(), PCRE2_INFO_CAPTURECOUNT, &groups);
-  return substituted(code_.get(), text, in_pcre_form(replacement, groups), all ? PCRE2_SUBSTITUTE_GLOBAL : 0);
+  return substituted(code_.get(), text, in_pcre_form(replacement, *code_), all ? PCRE2_SUBSTITUTE_GLOBAL : 0);
+}
+
+Result<std::string> Pattern::replace_whole(std::string_view text, std::string_view replacement) const {
+  return substituted(code_.get(), text, in_pcre_form(replacement, *code_), PCRE2_ANCHORED | PCRE2_ENDANCHORED);
 }
 
 Result<std::string> in_case(std::string_view text, char letter) {

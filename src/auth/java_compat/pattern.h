@@ -27,6 +27,8 @@ class Pattern {
   Result<bool> matches(std::string_view text) const;
   // Matcher.replaceAll or replaceFirst: $1, ${name}, \$. The number of a group that does not exist stands for itself.
   Result<std::string> replace(std::string_view text, std::string_view replacement, bool all) const;
+  // The replacement with the groups of the match that matches() finds. The text must match.
+  Result<std::string> replace_whole(std::string_view text, std::string_view replacement) const;
 
  private:
   std::shared_ptr<pcre2_real_code_8> code_;

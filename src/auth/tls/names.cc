@@ -59,6 +59,20 @@ std::optional<std::string_view> take_to_slash(std::string_view& text) {
   return std::nullopt;
 }
 
+// Whether every match of the pattern begins with ^ and ends with $.
+bool is_anchored(std::string_view pattern) {
+  int depth = 0;
+  bool is_in_class = false, ends_with_anchor = false;
+  for (size_t at = 0; at < pattern.size(); at += pattern[at] == '\\' ? 2 : 1) {
+    const char c = pattern[at];
+    ends_with_anchor = c == '$';
+    if (is_in_class || c == '[') is_in_class = c != ']';
+    else if (c == '(' || c == ')') depth += c == '(' ? 1 : -1;
+    else if (c == '|' && depth == 0) return false;
+  }
+  return pattern.starts_with('^') && ends_with_anchor;
+}
+
 }  // namespace
 
 std::string distinguished_name(const X509_NAME* name) {
@@ -108,6 +122,7 @@ Result<PrincipalRules> PrincipalRules::parse(std::string_view text) {
       const auto pattern = take_to_slash(text), replacement = take_to_slash(text);
       if (!pattern || !replacement) return invalid();
       TRY(rule.pattern, java_compat::Pattern::compile(*pattern));
+      if (!is_anchored(*pattern)) rules.unanchored_.emplace_back(*pattern);
       rule.replacement = *replacement;
       rule.letter_case = words::skip(text, "L") ? 'L' : words::skip(text, "U") ? 'U' : '\0';
     } else if (!words::skip(text, "DEFAULT")) {
@@ -123,7 +138,7 @@ Result<std::string> PrincipalRules::apply(const std::string& name) const {
     if (!rule.pattern) return name;
     TRY(const bool matches, rule.pattern->matches(name));
     if (!matches) continue;
-    TRY(const auto user, rule.pattern->replace(name, rule.replacement, true));
+    TRY(const auto user, rule.pattern->replace_whole(name, rule.replacement));
     return java_compat::in_case(user, rule.letter_case);
   }
   return fail(ErrorCode::INVALID_CONFIG, "no rule of ssl.principal.mapping.rules applies to {}",

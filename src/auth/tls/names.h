@@ -29,6 +29,8 @@ class PrincipalRules {
   static Result<PrincipalRules> parse(std::string_view text);
   // The user's name. An error when no rule matches.
   Result<std::string> apply(const std::string& name) const;
+  // The patterns without ^ and $ around them. Apache Kafka 4.4 searches the name again, so it can give another user.
+  const std::vector<std::string>& unanchored() const { return unanchored_; }
 
  private:
   struct Rule {
@@ -37,6 +39,7 @@ class PrincipalRules {
     char letter_case = 0;
   };
   std::vector<Rule> rules_;
+  std::vector<std::string> unanchored_;
 };
 
 }  // namespace castellan::tls

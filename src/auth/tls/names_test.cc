@@ -65,7 +65,10 @@ TEST(PrincipalRules, the_first_matching_rule_gives_the_user) {
            {"RULE:^CN=(?!alice)(.*)$/$1/U,RULE:^CN=(.*)$/$1/", "CN=alice", "alice"},
            {"RULE:^CN=(.*)$/$1$2/", "CN=a", "a$2"},
            {"RULE:^CN=(.*)$/$10/", "CN=a", "a0"},
-           {"RULE:.*/x/", "CN=a", "xx"},  // replaceAll also matches the empty end
+           {"RULE:.*/x/", "CN=a", "x"},
+           {"RULE:CN=(.*?),OU=.*?/$1/", "CN=bob,OU=eng", "bob"},
+           {"RULE:^CN=(a)|CN=(ab)$/$1$2/", "CN=ab", "ab"},
+           {"RULE:^CN=([a-z]*).*$/$1/,DEFAULT", "CN=_a", ""},
        }) {
     EXPECT_EQ(java_compat::outcome(user_of(rules, name)), expected) << rules;
   }
@@ -89,6 +92,16 @@ TEST(PrincipalRules, invalid_rules_are_quoted) {
   }
   EXPECT_TRUE(
       java_compat::fails_with(PrincipalRules::parse("RULE:(/b/"), ErrorCode::INVALID_CONFIG, "no regular expression"));
+}
+
+TEST(PrincipalRules, patterns_that_can_match_a_part_of_a_name_are_listed) {
+  const auto listed = [](const std::string& pattern) {
+    return PrincipalRules::parse("DEFAULT,RULE:" + pattern + "/x/").value().unanchored() == std::vector{pattern};
+  };
+  for (const char* pattern : {"a", "^a", "a$", "^a|b$", R"(^a\$)", "^(a)|[(]b$"})
+    EXPECT_TRUE(listed(pattern)) << pattern;
+  for (const char* pattern : {"^a$", "^(a|b)$", "^[|]$", R"(^a\|b$)", R"(^a\\$)"})
+    EXPECT_FALSE(listed(pattern)) << pattern;
 }
 
 }  // namespace names_test

@@ -168,9 +168,24 @@ class ListenerChecks {
       check_validity(certificate.get(), store("ssl.truststore.location", "ssl.truststore.certificates"),
                      Severity::warning, now, report_);
     if (accepts_) check_host_names();
+    check_principal_rules();
     if (const auto tried = accepts_ && connects() ? tls::try_handshake(context_, context_) : Result<void>(); !tried)
       report_mutual_refusal(tried.error());
     return true;
+  }
+
+  void check_principal_rules() {
+    if (!context_->rules || context_->client_auth == tls::Context::ClientAuth::none) return;
+    for (const std::string& pattern : context_->rules->unanchored()) {
+      report_.warning(
+          "principal-rules",
+          fmt::format("Listener {}: the pattern {} of ssl.principal.mapping.rules can give other principals "
+                      "than under Apache Kafka 4.4 or Castellan 1.2, which match it a second time",
+                      name_, pattern),
+          fmt::format("Check that the ACLs, quotas and super.users have the names that a match of the whole "
+                      "subject gives. Then write ^(?:{})$, which gives those names in every release",
+                      pattern));
+    }
   }
 
   void check_host_names() {

@@ -273,6 +273,13 @@ class Security(DoctorCase):
         node = self.with_tls(self.authority.issue("node", hosts="DNS:kafka.invalid"))
         self.assert_finds(node, "error certificate-name", "advertises 127.0.0.1", "DNS:kafka.invalid")
 
+    def test_a_rule_gives_other_principals_than_under_apache_kafka(self):
+        node = self.with_tls(self.authority.issue("node"))
+        node.properties |= {"ssl.client.auth": "required", "ssl.principal.mapping.rules": "RULE:CN=(.*?)/$1/"}
+        self.assert_finds(node, "warning principal-rules", "^(?:CN=(.*?))$")
+        node.properties["ssl.principal.mapping.rules"] = "RULE:^(?:CN=(.*?))$/$1/"
+        self.assert_sound(node)
+
     def test_the_chain_lacks_its_intermediate_certificate(self):
         own = secure.Authority(self.folder(), "middle", self.authority).issue("node")
         self.assert_sound(self.with_tls(own))
