@@ -80,7 +80,7 @@ void LevelOperator::add_credentials() {
                                   .mechanism = 1,
                                   .iterations = 4096,
                                   .salt = {1},
-                                  .salted_password = {2}});
+                                  .salted_password = Bytes(32, 2)});
   send(request, 0);
 }
 

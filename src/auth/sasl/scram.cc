@@ -59,7 +59,10 @@ class ScramExchange final : public Exchange {
     if (!name) return fail(login_failed, "its first message is not SCRAM");
     const bool by_token = std::any_of(parts.begin() + 4, parts.end(),
                                       [](auto part) { return words::lower_case(part) == "tokenauth=true"; });
-    TRY_VOID(by_token ? find_token(*name, now) : find_user(*name));
+    // A refusal before the proof would tell a stranger which names exist.
+    found_ = by_token ? find_token(*name, now) : find_user(*name);
+    if (!found_) user_ = {.salt = stand_in_salt(*name), .iterations = security::scram_iterations_min};
+    if (!found_ && by_token) user_.salt = to_bytes(random_text(nonce_letters));  // A token's salt is new each time.
     if (!parts[1].empty() && parts[1] != parts[2]) {
       told = other_authorization_id;
       return unexpected({login_failed, told});
@@ -68,6 +71,16 @@ class ScramExchange final : public Exchange {
     std::string response = fmt::format("{},s={},i={}", nonce_, to_base64(user_.salt), user_.iterations);
     said_ = fmt::format("{},{},", words::split(message, ',', 3).back(), response);
     return response;
+  }
+
+  // Returns a salt in the form of Java's, which stays the same for a name while the process runs.
+  Bytes stand_in_salt(const std::string& name) const {
+    static const std::string secret = random_text(nonce_letters);
+    constexpr std::string_view digits = "0123456789abcdefghijklmnopqrstuvwxyz";
+    Bytes salt = security::scram_hmac(mechanism_, as_bytes(secret), name);
+    salt.resize(25);
+    for (uint8_t& byte : salt) byte = static_cast<uint8_t>(digits[byte % digits.size()]);
+    return salt;
   }
 
   Result<void> find_user(const std::string& name) {
@@ -101,6 +114,7 @@ class ScramExchange final : public Exchange {
     if (!proof) return fail(login_failed, "its last message is not SCRAM");
     if (parts[1] != nonce_)
       return fail(login_failed, "its last message has another nonce, as librdkafka before 2.6.1 sends it");
+    TRY_VOID(found_);
     said_ += message.substr(0, message.rfind(','));
     for (const security::ScramKeys& keys : keys_) {
       const Bytes key = masked(*proof, security::scram_hmac(mechanism_, keys.stored_key, said_));
@@ -113,6 +127,7 @@ class ScramExchange final : public Exchange {
 
   ScramMechanism mechanism_;
   Users users_;
+  Result<void> found_;
   ScramUser user_;
   std::vector<security::ScramKeys> keys_;  // the proof has to match one of them
   io::Identity claimed_;

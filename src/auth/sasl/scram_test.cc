@@ -97,10 +97,6 @@ TEST(Scram, the_server_refuses_an_invalid_first_message) {
                             "p=tls-unique,,n=user,r=abc", "n,user,n=user,r=abc", "n,,n=a=2cb,r=abc", "n,,n=a=,r=abc"})
     EXPECT_TRUE(java_compat::fails_with(server()->step(first, {}), refused, "not SCRAM")) << first;
   for (const auto& [first, logged, response] : java_compat::Rows3{
-           {"n,,n=nobody,r=abc", "no such user", ""},
-           {"n,,n=id,r=abc", "no such user", ""},
-           {"n,,n=user,r=abc,tokenauth=true", "no such delegation token", ""},
-           {"n,,n=weak,r=abc", "4095", ""},
            {"n,,n=user,r=" + std::string(5000, 'a'), "5012 bytes", ""},
            {"n,a=admin,n=user,r=abc", "authorization id",
             "Authentication failed: Client requested an authorization id that is different from username"},
@@ -176,6 +172,29 @@ TEST(Scram, users_and_delegation_tokens_log_in_with_both_mechanisms) {
     token["password"] = "other";
     EXPECT_TRUE(java_compat::fails_with(log_in(mechanism, token), refused, "wrong password"));
   }
+}
+
+TEST(Scram, an_unknown_name_is_refused_only_after_its_proof) {
+  for (const auto& [first, logged] : java_compat::Rows2{{"n,,n=nobody,r=abc", "no such user"},
+                                                        {"n,,n=id,r=abc", "no such user"},
+                                                        {"n,,n=user,r=abc,tokenauth=true", "no such delegation token"},
+                                                        {"n,,n=weak,r=abc", "4095"}}) {
+    const auto exchange = server();
+    const std::string challenge = java_compat::outcome(exchange->step(first, {}));
+    ASSERT_TRUE(challenge.ends_with(",i=4096")) << challenge;
+    EXPECT_TRUE(java_compat::fails_with(exchange->step(final_messages(first, challenge).client, {}), refused, logged));
+    EXPECT_EQ(exchange->told, "");
+    EXPECT_FALSE(exchange->identity);
+  }
+}
+
+TEST(Scram, an_unknown_name_has_a_salt_of_its_own_that_stays) {
+  const auto salt_of = [](const std::string& name) {
+    const std::string challenge = server()->step("n,,n=" + name + ",r=abc", {}).value();
+    return challenge.substr(challenge.find(",s="));
+  };
+  EXPECT_EQ(salt_of("nobody"), salt_of("nobody"));
+  EXPECT_NE(salt_of("nobody"), salt_of("another"));
 }
 
 }  // namespace scram_test

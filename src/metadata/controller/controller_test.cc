@@ -254,7 +254,12 @@ TEST(Scram, CredentialsAreMadeAndDeleted) {
   bad.upsertions[0].mechanism = 3;
   EXPECT_EQ(code_of(bad), number(ErrorCode::UNSUPPORTED_SASL_MECHANISM));
   bad = request;
-  bad.upsertions[0].salted_password.clear();
+  for (const size_t bytes : {0, 31, 64}) {
+    bad.upsertions[0].salted_password.resize(bytes);
+    EXPECT_EQ(code_of(bad), number(ErrorCode::UNACCEPTABLE_CREDENTIAL)) << bytes;
+  }
+  bad = request;
+  bad.upsertions[0].salt.resize(1025);
   EXPECT_EQ(code_of(bad), number(ErrorCode::UNACCEPTABLE_CREDENTIAL));
   bad = request;
   bad.upsertions[0].name = "";

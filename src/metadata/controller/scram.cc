@@ -6,6 +6,7 @@
 #include <map>
 
 #include "metadata/authorizer/scram.h"
+#include "metadata/authorizer/scram_sizes.h"
 #include "protocol/wire/messages/alter_user_scram_credentials_request.h"
 #include "protocol/wire/messages/alter_user_scram_credentials_response.h"
 
@@ -39,7 +40,7 @@ Result<MetadataRecord> upsertion(const Context& context, const wire::AlterUserSc
   TRY_VOID(check_user(context, wanted.name, wanted.mechanism));
   if (wanted.iterations < security::scram_iterations_min) return fail(ErrorCode::UNACCEPTABLE_CREDENTIAL, "Too few iterations");
   if (wanted.iterations > security::scram_iterations_max) return fail(ErrorCode::UNACCEPTABLE_CREDENTIAL, "Too many iterations");
-  if (wanted.salted_password.empty()) return fail(ErrorCode::UNACCEPTABLE_CREDENTIAL, "The salted password must not be empty");
+  TRY_VOID(security::check_scram_sizes(static_cast<ScramMechanism>(wanted.mechanism), wanted.salt, wanted.salted_password));
   security::ScramKeys keys = security::scram_keys(static_cast<ScramMechanism>(wanted.mechanism), wanted.salted_password);
   wire::UserScramCredentialRecord record;
   record.name = wanted.name;

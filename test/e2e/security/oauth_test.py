@@ -85,6 +85,7 @@ class OAuthTest(SecuredNodeTest):
         }
         lenient = cls.signed | {
             "oauthbearer.sasl.oauthbearer.jwks.endpoint.url": f"file:{filed}",
+            "oauthbearer.sasl.oauthbearer.token.endpoint.url": "http://127.0.0.1:1/unused",
             "sasl.oauthbearer.sub.claim.name": "login",
             "sasl.oauthbearer.scope.claim.name": "scp",
             "sasl.oauthbearer.clock.skew.seconds": "1000",
@@ -192,6 +193,10 @@ class OAuthTest(SecuredNodeTest):
         client["sasl.login.callback.handler.class"] = f"{PACKAGE}.OAuthBearerLoginCallbackHandler"
         client["sasl.login.retry.backoff.max.ms"] = 1
         return self.tool("SIGNED", client | {f"sasl.oauthbearer.{key}": value for key, value in settings.items()})
+
+    def test_the_node_warns_of_an_issuer_without_tls(self):
+        [line] = [line for line in self.node.log_text().splitlines() if "is not an https address" in line]
+        self.assertRegex(line, "listener LENIENT: .*sasl.oauthbearer.token.endpoint.url")
 
     def test_the_scope_is_encoded_only_on_request(self):
         for encodes, sent in (("false", "a+b c"), ("true", "a%2Bb+c")):

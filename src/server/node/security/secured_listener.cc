@@ -9,6 +9,20 @@
 #include "common/logging/logger.h"
 
 namespace castellan::node {
+namespace {
+
+void warn_of_issuer_without_tls(const std::string& listener, const config::SecuritySettings& settings) {
+  constexpr std::pair<config::TextKey, std::string_view> risks[] = {
+      {"sasl.oauthbearer.jwks.endpoint.url", "replace the keys, and then log in under any name"},
+      {"sasl.oauthbearer.token.endpoint.url", "read this node's credentials and tokens"}};
+  for (const auto& [key, risk] : risks) {
+    if (!settings.text(key).starts_with("http://")) continue;
+    logging::server.warn("listener {}: {} is not an https address, so anybody on the network path can {}. Use https",
+                         listener, settings.name_of(key), risk);
+  }
+}
+
+}  // namespace
 
 Result<void> SecuredListener::set_up(const tls::Renewal::Source& source, const sasl::Users& users,
                                      const io::Clock& clock) {
@@ -23,6 +37,7 @@ Result<void> SecuredListener::set_up(const tls::Renewal::Source& source, const s
   if (accepts) {
     TRY(offer, sasl::offer_of(settings, users, clock));
   }
+  warn_of_issuer_without_tls(name, settings.of_mechanism("OAUTHBEARER"));
   if (!connects()) return {};
   const std::string mechanism = settings.text(mechanism_key);
   auto login = sasl::with_login(connect, mechanism, settings, clock);
