@@ -20,6 +20,8 @@ using record::Compression;
 constexpr size_t software_text_max = 256;
 constexpr Duration remembered_at_least = std::chrono::minutes(1);
 
+bool is_reserved_instance(Uuid id) { return id <= Uuid{0, 1}; }
+
 int32_t subscription_id_of(const Requested& requested, Uuid instance) {
   const auto text = fmt::format("{} {} {}", instance.text(), requested.interval_ms, fmt::join(requested.metrics, ","));
   return static_cast<int32_t>(crc32c(as_bytes(text)));
@@ -93,6 +95,7 @@ ClientMetrics::Instance& ClientMetrics::instance_of(Uuid id, const Sender& sende
 wire::GetTelemetrySubscriptionsResponse ClientMetrics::get_subscriptions(
     const wire::GetTelemetrySubscriptionsRequest& request, const Sender& sender, MonotonicTime now, Prng& random) {
   const Uuid id = request.client_instance_id.is_zero() ? random.uuid() : request.client_instance_id;
+  if (is_reserved_instance(id)) return {.error_code = static_cast<int16_t>(ErrorCode::INVALID_REQUEST)};
   Instance& instance = instance_of(id, sender, now);
   wire::GetTelemetrySubscriptionsResponse response;
   if (now >= instance.may_ask_from) {
@@ -117,10 +120,10 @@ wire::GetTelemetrySubscriptionsResponse ClientMetrics::get_subscriptions(
 }
 
 ErrorCode ClientMetrics::push(const wire::PushTelemetryRequest& request, const Sender& sender, MonotonicTime now) {
-  if (request.client_instance_id <= Uuid{0, 1}) return ErrorCode::INVALID_REQUEST;  // the two that nobody is given
+  if (is_reserved_instance(request.client_instance_id)) return ErrorCode::INVALID_REQUEST;
   Instance& instance = instance_of(request.client_instance_id, sender, now);
   const ErrorCode error = admit(request, instance, now);
-  instance.terminated = request.terminating;
+  if (error == ErrorCode::NONE) instance.terminated = request.terminating;
   instance.must_ask_again =
       error == ErrorCode::UNKNOWN_SUBSCRIPTION_ID || error == ErrorCode::UNSUPPORTED_COMPRESSION_TYPE;
   return error == ErrorCode::NONE ? take_payload(request) : error;

@@ -122,5 +122,26 @@ TEST_F(ClientMetricsTest, instances_are_forgotten_and_go_on_pushing_all_the_same
   EXPECT_TRUE(shows("instance_count 1"));
 }
 
+TEST_F(ClientMetricsTest, only_an_accepted_last_push_ends_an_instance) {
+  ASSERT_EQ(ask(), NONE);
+  subscribe("a", "consumer.", "1000");
+  EXPECT_EQ(push({.terminating = true}), UNKNOWN_SUBSCRIPTION_ID);
+  ASSERT_EQ(ask_again(), NONE);
+  EXPECT_EQ(push({.terminating = true}), NONE);
+  wait(1000);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(push(), INVALID_REQUEST);
+}
+
+TEST_F(ClientMetricsTest, an_instance_id_that_could_never_push_gets_no_subscription) {
+  EXPECT_EQ(ask(Uuid{0, 1}), INVALID_REQUEST);
+}
+
+TEST_F(ClientMetricsTest, a_pattern_may_have_an_equals_sign) {
+  sender.client_id = "app=shop";
+  subscribe("a", "consumer.", "1000", "client_id=app=.*");
+  ASSERT_EQ(ask(), NONE);
+  EXPECT_EQ(told.requested_metrics, Names{"consumer."});
+}
+
 }  // namespace client_metrics_test
 }  // namespace castellan::client_metrics

@@ -74,7 +74,7 @@ TEST(Alter, client_metrics) {
   EXPECT_TRUE(alter(metrics, {}, {set("interval.ms", "5000"), set("metrics", "a,b"), set("match", "client_id=x.*,client_software_name=y")}).has_value());
   EXPECT_EQ(code(alter(metrics, {}, {set("foo", "1")})), Code::INVALID_REQUEST);
   EXPECT_EQ(code(alter(metrics, {}, {set("interval.ms", "5")})), Code::INVALID_REQUEST);
-  for (std::string bad : {"client_id", "client_id=", "colour=blue", "client_id=a=b", "client_id=("}) EXPECT_EQ(code(alter(metrics, {}, {set("match", bad)})), Code::INVALID_CONFIG) << bad;
+  for (std::string bad : {"client_id", "client_id=", "colour=blue", "client_id=("}) EXPECT_EQ(code(alter(metrics, {}, {set("match", bad)})), Code::INVALID_CONFIG) << bad;
 }
 
 TEST(Alter, groups_stay_within_the_brokers_bounds) {

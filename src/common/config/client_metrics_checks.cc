@@ -15,7 +15,7 @@ constexpr std::array<std::string_view, 6> attributes = {"client_instance_id",   
 // attribute=regular expression
 bool is_match(std::string_view item) {
   size_t equals = item.find('=');
-  if (equals == std::string_view::npos || equals + 1 == item.size() || item.find('=', equals + 1) != std::string_view::npos) return false;
+  if (equals == std::string_view::npos || equals + 1 == item.size()) return false;
   std::string_view attribute = trimmed(item.substr(0, equals), " ");
   return std::find(attributes.begin(), attributes.end(), attribute) != attributes.end() && is_java_pattern(trimmed(item.substr(equals + 1), " "));
 }
