@@ -8,6 +8,7 @@
 #include "common/base/parse_number.h"
 #include "common/base/trimmed.h"
 #include "common/base/words.h"
+#include "common/config/absolute_path.h"
 #include "common/config/http_address.h"
 #include "common/config/loggable_key.h"
 #include "common/config/remote_storage_checks.h"
@@ -118,7 +119,8 @@ Checked<> check_broker(const ServerConfig& server) {
     return {};
   }
   for (const std::string& directory : cordoned) {
-    REQUIRE(has(server.log_dirs, directory), "All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing entries : {}", directory);
+    const auto is_it = [&](const std::string& log_dir) { return is_same_path(log_dir, directory); };
+    REQUIRE(std::ranges::any_of(server.log_dirs, is_it), "All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing entries : {}", directory);
   }
   return {};
 }

@@ -4,6 +4,7 @@
 #include "common/config/server_config.h"
 
 #include "common/base/upper_case.h"
+#include "common/config/absolute_path.h"
 #include "common/config/server_checks.h"
 #include "common/config/stored_value.h"
 #include "common/config/synonyms.h"
@@ -223,7 +224,7 @@ std::vector<std::string> ServerConfig::all_directories() const {
 
 bool ServerConfig::is_cordoned(std::string_view directory) const {
   if (values.is_null("cordoned.log.dirs")) return false;
-  return std::ranges::any_of(values.list("cordoned.log.dirs"), [&](const std::string& name) { return name == "*" || name == directory; });
+  return std::ranges::any_of(values.list("cordoned.log.dirs"), [&](const std::string& name) { return name == "*" || is_same_path(name, directory); });
 }
 
 ServerConfig ServerConfig::with_dynamic(const ConfigMap& cluster, const ConfigMap& broker) const {

@@ -6,6 +6,8 @@
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
+
 namespace castellan::config {
 namespace server_config_test {
 
@@ -207,6 +209,16 @@ TEST(ServerConfig, dynamic_settings_lie_over_the_files) {
   EXPECT_EQ(now.warnings.size(), 1u);
   EXPECT_EQ(server.values.integer("message.max.bytes"), 1048588);
   EXPECT_EQ(server.with_dynamic({}, {{"max.connections.per.ip.overrides", "10.0.0.1:3"}}).connections_per_ip_overrides.at("10.0.0.1"), 3);
+}
+
+TEST(ServerConfig, ACordonNamesALogDirectoryByItsRelativeOrAbsolutePath) {
+  const std::string absolute = std::filesystem::current_path() / "a";
+  for (const auto& [log_dir, cordoned] : {std::pair<std::string, std::string>{"a", absolute}, {absolute, "a"}, {absolute + "/", absolute}}) {
+    const auto server = ServerConfig::parse(with(with(combined(), "log.dirs", log_dir + ",b"), "cordoned.log.dirs", cordoned));
+    ASSERT_TRUE(server) << server.error().message;
+    EXPECT_TRUE(server->is_cordoned(log_dir));
+    EXPECT_FALSE(server->is_cordoned("b"));
+  }
 }
 
 }  // namespace server_config_test

@@ -116,10 +116,8 @@ void check_broker_limits(const Subject& subject, Report& report) {
   check_request_size(subject.file, "message.max.bytes", values.integer("message.max.bytes"),
                      values.integer("socket.request.max.bytes"), report);
   // check_health_through_node() reports the cordon of a running broker.
-  if (subject.own_address || values.is_null("cordoned.log.dirs")) return;
-  const auto& cordoned = values.list("cordoned.log.dirs");
-  const auto is_cordoned = [&](const std::string& path) { return std::ranges::contains(cordoned, path); };
-  if (!is_cordoned("*") && !std::ranges::all_of(effective.log_dirs, is_cordoned)) return;
+  const auto is_cordoned = [&](const std::string& path) { return effective.is_cordoned(path); };
+  if (subject.own_address || !std::ranges::all_of(effective.log_dirs, is_cordoned)) return;
   report.warning("cordoned", "cordoned.log.dirs covers all log directories, so this broker accepts no new replicas",
                  "Unless it is being emptied, remove the key from its file and from its dynamic settings");
 }

@@ -3,31 +3,15 @@
 
 #include "replica/manager/directories/log_directories.h"
 
-#include <filesystem>
 #include <spdlog/spdlog.h>
 
+#include "common/config/absolute_path.h"
 #include "replica/manager/context.h"
 #include "system/io/file_system_sync.h"
 #include "system/io/space_limited_files.h"
 #include "system/io/write_behind_files.h"
 
 namespace castellan::store {
-
-namespace {
-
-// As Java's File.getAbsolutePath: "." and ".." stay, repeated and trailing slashes go.
-std::string absolute_path_of(const std::string& path) {
-  std::error_code error;
-  const std::string joined = std::filesystem::absolute(path, error).string();
-  std::string absolute;
-  for (const char c : error ? path : joined) {
-    if (c != '/' || !absolute.ends_with('/')) absolute += c;
-  }
-  if (absolute.size() > 1 && absolute.ends_with('/')) absolute.pop_back();
-  return absolute;
-}
-
-}  // namespace
 
 void LogDirectories::open() {
   std::optional<int64_t> epoch;
@@ -37,7 +21,7 @@ void LogDirectories::open() {
     if (!seen.insert(path).second) continue;
     auto& directory = *directories_.emplace_back(std::make_unique<Directory>());
     directory.path = path;
-    directory.absolute_path = absolute_path_of(path);
+    directory.absolute_path = config::absolute_path_of(path);
     auto& files = context_.files;
     if (auto made = files.make_directories(path); !made) {
       set_offline(directory, made.error().message);
