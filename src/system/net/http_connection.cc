@@ -7,6 +7,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include "common/base/words.h"
 #include "system/net/handshake_pool.h"
 
 namespace castellan::net {
@@ -26,6 +27,31 @@ std::string head_of(const HttpAnswer& response, size_t body_bytes, bool keeps_al
       std::string(http::obsolete_reason(http::int_to_status(response.status))), response.content_type, body_bytes);
   for (const auto& [name, value] : response.headers) head += fmt::format("{}: {}\r\n", name, value);
   return head + (keeps_alive ? "\r\n" : "Connection: close\r\n\r\n");
+}
+
+struct RequestTarget {
+  std::string path, query, host;
+};
+
+// A proxy can send a whole URL, whose host then counts instead of the Host header (RFC 9112, section 3.2.2).
+RequestTarget target_of(std::string_view text, std::string_view host) {
+  const std::string scheme = words::lower_case(text.substr(0, text.find("://")));
+  if (text.contains("://") && (scheme == "http" || scheme == "https")) {
+    text.remove_prefix(scheme.size() + 3);
+    host = text.substr(0, text.find_first_of("/?"));
+    text.remove_prefix(host.size());
+  }
+  const auto parts = words::split(text, '?', 2);
+  return {.path = std::string(parts[0].empty() ? "/" : parts[0]),
+          .query = std::string(parts.size() > 1 ? parts[1] : ""),
+          .host = std::string(host)};
+}
+
+// HAProxy checks health with OPTIONS, so it gets the status of a GET.
+HttpAnswer options_response(HttpAnswer of_get) {
+  of_get.body.clear();
+  of_get.shared_body.reset();
+  return of_get;
 }
 
 }  // namespace
@@ -145,16 +171,16 @@ void HttpConnection::handle() {
   auto message = parser_->release();
   const bool is_head = message.method() == http::verb::head;
   const bool is_post = message.method() == http::verb::post;
-  if (!is_head && !is_post && message.method() != http::verb::get)
-    return reject(405, "GET, HEAD and POST are served here\n");
+  const bool is_options = message.method() == http::verb::options;
+  if (!is_head && !is_post && !is_options && message.method() != http::verb::get)
+    return reject(405, "GET, HEAD, OPTIONS and POST are served here\n");
   if (!is_post && !message.body().empty()) return reject(413, "only POST can have a body\n");
-  const std::string target(message.target());
-  const size_t mark = target.find('?');
+  RequestTarget target = target_of(message.target(), message[http::field::host]);
   const HttpRequest request{.is_post = is_post,
-                            .path = target.substr(0, mark),
-                            .query = mark == std::string::npos ? "" : target.substr(mark + 1),
+                            .path = std::move(target.path),
+                            .query = std::move(target.query),
                             .body = std::move(message.body()),
-                            .host = std::string(message[http::field::host]),
+                            .host = std::move(target.host),
                             .requested_with = std::string(message["X-Requested-With"]),
                             .authorization = std::string(message[http::field::authorization]),
                             .cookies = std::string(message[http::field::cookie]),
@@ -163,12 +189,13 @@ void HttpConnection::handle() {
                             .has_tls = has_tls_};
   listener_->connections.splice(listener_->connections.end(), listener_->connections, place_);
   restart_timeout();
-  listener_->handler(request, [weak = weak_from_this(), is_head, keeps_alive = message.keep_alive(),
-                               number = ++requests_](HttpAnswer response) {
+  listener_->handler(request, [weak = weak_from_this(), is_head, is_options, keeps_alive = message.keep_alive(),
+                               closes_by_default = message.version() < 11, number = ++requests_](HttpAnswer response) {
     const auto self = weak.lock();
     if (!self || self->is_closed_ || self->responses_ >= number) return;
     self->responses_ = number;
-    self->send(std::move(response), is_head, keeps_alive);
+    if (keeps_alive && closes_by_default) response.headers.emplace_back("Connection", "keep-alive");
+    self->send(is_options ? options_response(std::move(response)) : std::move(response), is_head, keeps_alive);
   });
 }
 

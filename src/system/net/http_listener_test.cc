@@ -20,6 +20,7 @@ class HttpListenerTest : public ::testing::Test {
       if (path == "/later") return reactor_.post([answer] { answer({.body = "later\n"}); });
       if (path == "/never") return;
       if (path == "/echo") return answer({.body = request.body + "\n"});
+      if (path == "/target") return answer({.body = request.host + " " + request.query + "\n"});
       if (path == "/shared") return answer({.shared_body = large_});
       if (path == "/large") return answer({.body = *large_});
       answer({.status = path == "/ok" ? 200 : 404, .body = path + "\n"});
@@ -158,6 +159,29 @@ TEST_F(HttpListenerTest, APortInUseIsNamed) {
   ASSERT_FALSE(second);
   EXPECT_HAS(second.error().message, std::to_string(listener_->port()));
   EXPECT_HAS(second.error().message, "in use");
+}
+
+TEST_F(HttpListenerTest, options_gets_the_status_of_a_get_without_its_body) {
+  open();
+  for (const auto& [path, status] : {std::pair("/ok", " 200 "), {"/shared", " 200 "}, {"/none", " 404 "}}) {
+    const std::string response = ask(fmt::format("OPTIONS {} HTTP/1.0\r\n\r\n", path));
+    EXPECT_HAS(response, status);
+    EXPECT_HAS(response, "Content-Length: 0\r\n");
+    EXPECT_TRUE(response.ends_with("\r\n\r\n"));
+  }
+}
+
+TEST_F(HttpListenerTest, a_whole_url_names_the_path_and_the_host) {
+  open();
+  EXPECT_HAS(ask("GET HTTP://a:1/target?u=http://b/ HTTP/1.0\r\nHost: c\r\n\r\n"), "\r\n\r\na:1 u=http://b/\n");
+  EXPECT_HAS(ask("GET /target?u=http://b/ HTTP/1.0\r\nHost: c\r\n\r\n"), "\r\n\r\nc u=http://b/\n");
+  EXPECT_HAS(ask("GET https://a HTTP/1.0\r\n\r\n"), "\r\n\r\n/\n");
+}
+
+TEST_F(HttpListenerTest, a_client_of_version_1_0_is_told_that_its_connection_is_kept) {
+  open();
+  const std::string responses = ask("GET /ok HTTP/1.0\r\nConnection: keep-alive\r\n\r\nGET /ok HTTP/1.0\r\n\r\n");
+  EXPECT_HAS(responses, "Connection: keep-alive\r\n\r\n/ok\nHTTP/1.1 200");
 }
 
 }  // namespace http_listener_test
