@@ -8,8 +8,21 @@
 
 #include "common/base/check.h"
 #include "common/base/planted_fault.h"
+#include "metadata/raft/identity_warnings.h"
 
 namespace castellan::raft {
+namespace {
+
+constexpr std::chrono::minutes warning_interval{1};
+
+template <class Request>
+NodeId sender_of(const Request& request) {
+  if constexpr (requires { request.replica; }) return request.replica.id;
+  else if constexpr (requires { request.leader; }) return request.leader;
+  else return request.voter.key.id;
+}
+
+}  // namespace
 
 Core::Core(Config config, Recovered recovered, Now now)
     : config_(std::move(config)),
@@ -69,6 +82,8 @@ void Core::step(Now now, Input input) {
   };
   std::visit(Visitor{*this}, input);
   if (answered) expire();
+  // A former combined node is in the voter set with its own directory.
+  if (!config_.can_become_voter && voters().find(config_.id) && !voters().contains(self())) warn(shared_id_warning(config_.id));
   // Caught up, and that is on disk: from here on its own log is its memory.
   if (acknowledged_ && may_vote() && log_.synced_end == log_.end) acknowledged_.reset();
   poll();
@@ -173,7 +188,7 @@ Duration Core::random_election_timeout() {
 }
 
 void Core::warn(std::string text) {
-  std::erase_if(warned_at_, [this](const auto& entry) { return now_.monotonic - entry.second >= std::chrono::minutes(1); });
+  std::erase_if(warned_at_, [this](const auto& entry) { return now_.monotonic - entry.second >= warning_interval; });
   if (warned_at_.emplace(text, now_.monotonic).second) actions_.push_back(Warn{std::move(text)});
 }
 
@@ -255,6 +270,16 @@ void Core::on_request(Request& request) {
     // The server answers it: it knows all its APIs.
     void operator()(const ApiVersionsRequest&) { core.reply(token, NoResponse{ErrorCode::UNSUPPORTED_VERSION}); }
   };
+  // The sender chooses the text, so the number of lines in a minute needs its own bound.
+  constexpr size_t max_recent_warnings = 20;
+  const auto is_recent = [this](const auto& entry) { return now_.monotonic - entry.second < warning_interval; };
+  const auto check_cluster = [&](const auto& in) {
+    if constexpr (requires { in.head; in.epoch; }) {
+      if (head_error(in.head) == ErrorCode::INCONSISTENT_CLUSTER_ID && std::cmp_less(std::ranges::count_if(warned_at_, is_recent), max_recent_warnings))
+        warn(other_cluster_warning(sender_of(in), *in.head.cluster_id, config_.cluster_id));
+    }
+  };
+  std::visit(check_cluster, request.body);
   std::visit(Visitor{*this, token, request.listener}, request.body);
 }
 

@@ -6,6 +6,7 @@
 
 #include "common/base/planted_fault.h"
 #include "metadata/raft/core.h"
+#include "metadata/raft/identity_warnings.h"
 
 namespace castellan::raft {
 
@@ -51,6 +52,15 @@ void Core::on_response(Response& response) {
       if (core.on_response_head(from, in.head)) core.on_fetch_response(from, in);
     }
     void operator()(FetchSnapshotResponse& in) {
+      // Apache Kafka 4.4.0 gives such an error for a snapshot that it has deleted (KAFKA-21908). The next Fetch names the one to copy.
+      auto* follower = std::get_if<Follower>(&core.role_);
+      const ErrorCode error = in.head.error_top != ErrorCode::NONE ? in.head.error_top : in.head.error;
+      if (follower && follower->download && (error == ErrorCode::UNKNOWN_SERVER_ERROR || error == ErrorCode::POSITION_OUT_OF_RANGE)) {
+        core.warn(fmt::format("node {} responds with {} during the download of snapshot {}. This node asks for the newest snapshot again", from,
+                              error_name(error), follower->download->id));
+        core.actions_.push_back(DropSnapshotDownload{follower->download->id});
+        follower->download.reset();
+      }
       // A snapshot that is gone is the handler's business.
       const bool gone = in.head.error == ErrorCode::SNAPSHOT_NOT_FOUND;
       ResponseHead head = in.head;
@@ -89,6 +99,7 @@ bool Core::on_response_head(NodeId from, const ResponseHead& head) {
   // It is back, found by its id or by its address.
   const bool leads = head.error == ErrorCode::NONE && head.leader.value >= 0 && (from == head.leader || from.value < 0);
   if (leads) note_leader_is_back(head.leader);
+  if (leads && head.leader == config_.id && !config_.can_become_voter) warn(shared_id_warning(config_.id));
 
   Endpoints endpoints;
   if (head.leader_endpoint && head.leader_endpoint->id == head.leader) endpoints.emplace(config_.default_listener, head.leader_endpoint->endpoint);

@@ -37,10 +37,6 @@ void Core::note_log_end(ReplicaKey replica, LogPosition end) {
 void Core::on_vote(uint64_t token, const std::string& listener, const VoteRequest& request) {
   VoteResponse response;
   if (const ErrorCode error = head_error(request.head); error != ErrorCode::NONE) {
-    if (error == ErrorCode::INCONSISTENT_CLUSTER_ID) {
-      warn(fmt::format("this node does not vote for a candidate with another cluster id than {}. Compare cluster.id in the controllers' meta.properties, "
-                       "and format the wrong one with `kafka-storage.sh format -t CLUSTER_ID -c FILE` on an empty directory", config_.cluster_id));
-    }
     response.head.error_top = error;
     return reply(token, response);
   }
