@@ -91,11 +91,6 @@ Result<SnapshotTask::Snapshot> SnapshotTask::run() const {
   return Snapshot{.bytes = producers.encode_snapshot(), .was_rebuilt = true};
 }
 
-Result<int64_t> LocalTier::expired_end(WallTime now, int64_t retention_ms, int64_t retention_bytes) const {
-  TRY(const auto kept, first_retained_segment(log_, now, retention_ms, retention_bytes, false));
-  return kept == log_.segments.end() ? log_.segments.end_offset() : kept->first;
-}
-
 Result<void> LocalTier::delete_below(int64_t base_offset, WallTime now) {
   TRY_VOID(log_.usable());
   CHECK(log_.config.is_tiered && log_.segments.contains(base_offset) && base_offset <= log_.high_watermark,

@@ -9,6 +9,51 @@
 #include "log/segment.h"
 
 namespace castellan::log {
+namespace {
+
+// The time of a segment that has a timestamp in the future.
+enum class FutureTime { of_record, of_file };
+
+Result<int64_t> newest_time_of(LogParts& log, SegmentSet::Iterator at, WallTime now, FutureTime future) {
+  const SealedSegment* entry = log.manifest.find(at->first);
+  TRY(const int64_t newest, entry && entry->digest ? entry->largest_timestamp : at->second->load_largest_timestamp());
+  const bool uses_file = newest < 0 || (newest > now.milliseconds && future == FutureTime::of_file);
+  return uses_file ? log.folder.files().modified_ms(at->second->path()) : newest;
+}
+
+// Returns the end of the first segments that lie below the log start, or that these limits expire. -1 is no limit.
+Result<SegmentSet::Iterator> first_retained_segment(LogParts& log, WallTime now, int64_t retention_ms, int64_t retention_bytes, bool disk_full, FutureTime future) {
+  int64_t excess = retention_bytes < 0 ? -1 : static_cast<int64_t>(log.segments.bytes()) - retention_bytes;
+  auto end = log.segments.begin();
+  for (; end != log.segments.end(); ++end) {
+    const bool is_active = std::next(end) == log.segments.end();
+    Segment& segment = *end->second;
+    if (log.segments.end_of(end) > log.high_watermark || (is_active && (segment.size() == 0 || log.has_unsynced_truncation))) break;
+    bool due = (!is_active || disk_full) && log.segments.end_of(end) <= log.log_start_offset();
+    if (!due && retention_ms >= 0) {
+      TRY(const int64_t newest, newest_time_of(log, end, now, future));
+      due = saturating_subtract(now.milliseconds, newest) > retention_ms;
+    }
+    if (!due && excess >= 0 && excess >= static_cast<int64_t>(segment.size())) due = true;
+    if (!due) break;
+    excess -= static_cast<int64_t>(segment.size());
+  }
+  return end;
+}
+
+// Warns if only a timestamp in the future keeps that segment, and with it all later ones.
+void warn_of_future_timestamp(LogParts& log, SegmentSet::Iterator kept, WallTime now) {
+  if (kept == log.segments.end() || !log.config.cleanup_delete || log.config.retention_ms < 0) return;
+  const int64_t newest = newest_time_of(log, kept, now, FutureTime::of_record).value_or(0);
+  if (newest <= now.milliseconds) return;
+  const int64_t written = newest_time_of(log, kept, now, FutureTime::of_file).value_or(newest);
+  if (saturating_subtract(now.milliseconds, written) <= log.config.retention_ms) return;
+  log.folder.notice(Notice::Level::warning,
+                    fmt::format("{} has a timestamp in the future, {}, so retention.ms deletes neither it nor a later segment yet. Check the producers' clocks, "
+                                "and lower message.timestamp.after.max.ms. kafka-delete-records.sh deletes the records now", kept->second->path(), newest));
+}
+
+}  // namespace
 
 Result<void> Log::advance_log_start(int64_t offset) {
   TRY_VOID(parts_.usable());
@@ -24,29 +69,6 @@ Result<void> Log::advance_log_start(int64_t offset) {
   parts_.producers.on_log_start(offset);
   parts_.is_unchanged_since_clean_stop = false;
   return epoch_file().keep_between(offset, INT64_MAX);
-}
-
-Result<SegmentSet::Iterator> first_retained_segment(LogParts& log, WallTime now, int64_t retention_ms, int64_t retention_bytes, bool disk_full) {
-  int64_t excess = retention_bytes < 0 ? -1 : static_cast<int64_t>(log.segments.bytes()) - retention_bytes;
-  auto end = log.segments.begin();
-  for (; end != log.segments.end(); ++end) {
-    const bool is_active = std::next(end) == log.segments.end();
-    Segment& segment = *end->second;
-    if (log.segments.end_of(end) > log.high_watermark || (is_active && (segment.size() == 0 || log.has_unsynced_truncation))) break;
-    bool due = (!is_active || disk_full) && log.segments.end_of(end) <= log.log_start_offset();
-    if (!due && retention_ms >= 0) {
-      const SealedSegment* entry = log.manifest.find(end->first);
-      TRY(int64_t newest, entry && entry->digest ? entry->largest_timestamp : segment.load_largest_timestamp());
-      if (newest < 0) {
-        TRY(newest, log.folder.files().modified_ms(segment.path()));
-      }
-      due = saturating_subtract(now.milliseconds, newest) > retention_ms;
-    }
-    if (!due && excess >= 0 && excess >= static_cast<int64_t>(segment.size())) due = true;
-    if (!due) break;
-    excess -= static_cast<int64_t>(segment.size());
-  }
-  return end;
 }
 
 Result<void> remove_segments_below(LogParts& log, int64_t base_offset, WallTime now) {
@@ -67,14 +89,21 @@ Result<int> LocalTier::count_old_segments(WallTime now, bool disk_full) const {
   const bool expires = log_.config.cleanup_delete;
   // The remote segments before an old local one may be younger. They expire first.
   const int64_t retention_ms = expires && !has_remote_prefix() ? log_.config.retention_ms : -1;
-  TRY(const auto end, first_retained_segment(log_, now, retention_ms, expires ? log_.config.retention_bytes : -1, disk_full));
+  TRY(const auto end, first_retained_segment(log_, now, retention_ms, expires ? log_.config.retention_bytes : -1, disk_full, FutureTime::of_record));
   return static_cast<int>(std::distance(log_.segments.begin(), end));
+}
+
+// The records stay in the remote tier, so a wrong timestamp need not keep them on the disk.
+Result<int64_t> LocalTier::expired_end(WallTime now, int64_t retention_ms, int64_t retention_bytes) const {
+  TRY(const auto kept, first_retained_segment(log_, now, retention_ms, retention_bytes, false, FutureTime::of_file));
+  return kept == log_.segments.end() ? log_.segments.end_offset() : kept->first;
 }
 
 Result<int> Log::delete_old_segments(WallTime now, bool disk_full, int64_t max_log_start) {
   TRY_VOID(parts_.usable());
   if (cleaner_.is_swapping()) return 0;
   TRY(const int old, local_.count_old_segments(now, disk_full));
+  if (!local_.has_remote_prefix()) warn_of_future_timestamp(parts_, std::next(parts_.segments.begin(), old), now);
   int count = 0;
   for (auto at = parts_.segments.begin(); count < old && parts_.segments.end_of(at) <= max_log_start; ++at) ++count;
   if (count == 0) return 0;

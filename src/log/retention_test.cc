@@ -74,5 +74,23 @@ TEST_F(LogTest, a_read_keeps_its_file_when_the_segment_goes) {
   EXPECT_FALSE(bench_.offsets(*data).empty());
 }
 
+TEST_F(LogTest, a_timestamp_in_the_future_keeps_its_segment_with_a_warning_but_not_against_local_retention) {
+  bench_.config.retention_ms = 1000;
+  bench_.files.set_time(10'000);
+  auto log = bench_.open();
+  bench_.append(*log, 2, {}, 500'000);
+  log->set_high_watermark(2);
+  const auto warns_at = [&](int64_t now) {
+    log->folder().take_notices();
+    EXPECT_EQ(*log->delete_old_segments(WallTime{now}), 0);
+    return std::ranges::any_of(log->folder().take_notices(), [](const Notice& one) { return one.text.contains("in the future"); });
+  };
+  EXPECT_FALSE(warns_at(11'000));
+  EXPECT_EQ(*log->local().expired_end(WallTime{11'000}, 1000, -1), 0);
+  EXPECT_TRUE(warns_at(11'001));
+  EXPECT_EQ(*log->local().expired_end(WallTime{11'001}, 1000, -1), 2);
+  EXPECT_FALSE(warns_at(500'500));
+}
+
 }  // namespace retention_test
 }  // namespace castellan::log

@@ -72,6 +72,17 @@ Result<void> restore_epochs(Services& services, Partition& partition) {
   return restore_epochs(services, partition);
 }
 
+// Warns if only a timestamp in the future keeps the first remote segment, and with it all later ones.
+void warn_of_future_timestamp(Services& services, const Partition& partition, const catalog::RemoteSegment& first) {
+  const int64_t now_ms = services.context.now().wall.milliseconds, retention_ms = partition.config().retention_ms;
+  if (retention_ms < 0 || first.max_timestamp <= now_ms || first.event_timestamp >= now_ms - retention_ms) return;
+  services.context.lines.warn(
+      fmt::format("the remote segment of {} at offset {} has a timestamp in the future, {}, so retention.ms deletes "
+                  "neither it nor a later segment yet. Check the producers' clocks, and lower "
+                  "message.timestamp.after.max.ms. kafka-delete-records.sh deletes the records now",
+                  partition.name(), first.start_offset, first.max_timestamp));
+}
+
 }  // namespace
 
 Result<void> raise_log_start(Services& services, Partition& partition, int64_t offset, std::string_view why) {
@@ -140,8 +151,10 @@ Result<void> apply_total_retention(Services& services, Partition& partition) {
   // A local segment that is uploaded in part does not count, so that no byte counts twice.
   for (auto at = local.lower_bound(segments.uploaded_end(history)); at != local.end(); ++at)
     input.local_bytes_not_uploaded += at->second->size();
-  return raise_log_start(services, partition, catalog::retained_start(segments, history, input),
-                         "the remote segments before it have expired");
+  const int64_t retained_start = catalog::retained_start(segments, history, input);
+  if (const auto first = segments.next_from(history, retained_start))
+    warn_of_future_timestamp(services, partition, *first->segment);
+  return raise_log_start(services, partition, retained_start, "the remote segments before it have expired");
 }
 
 void record_log_start(Services& services, const Partition& leader) {

@@ -47,6 +47,12 @@ class Retention(unittest.TestCase):
         wait_until(lambda: self.start_of(topic) == 400, 30, "the start stays")
         self.assertEqual(self.node.produce(topic, 0, wire.record_batch([(None, b"new")])), 400)
 
+    def test_the_log_names_a_timestamp_in_the_future_that_stops_retention(self):
+        topic = self.node.create_topic("early", retention_ms=100)
+        self.node.produce(topic, 0, wire.record_batch([(None, b"v")], timestamp=int(time.time() * 1000) + HOUR // 2))
+        wait_until(lambda: "0.log has a timestamp in the future" in self.node.log_text(), 30, self.node.log_tail)
+        self.assertEqual(self.start_of(topic), 0)
+
     def test_segments_beyond_the_size_go_from_the_oldest(self):
         topic = self.node.create_topic("sized", segment_bytes=1 << 20, retention_bytes=2 << 20)
         self.fill(topic, 5)

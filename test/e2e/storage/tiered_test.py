@@ -4,6 +4,7 @@
 
 import shutil
 import subprocess
+import time
 import unittest
 from pathlib import Path
 
@@ -46,6 +47,15 @@ class Tiered(TieredCase):
         self.assertEqual(local_segments(first, "t"), [15])
         self.assertEqual(cluster.ask(lambda connection: [connection.delete_topic("t")]), [0])
         wait_until(lambda: not self.objects(), 60, self.objects)
+
+    def test_a_timestamp_in_the_future_leaves_the_disk_and_the_log_names_it(self):
+        node = self.enterContext(Node("castellan", folder_settings(self.root)))
+        node.create_topic("t", remote_storage_enable="true", local_retention_ms=100, retention_ms=200)
+        ahead = int(time.time() * 1000) + 3_000_000
+        self.written.append((node.produce("t", 0, wire.record_batch([(None, b"v")], timestamp=ahead)), None, b"v"))
+        wait_until(lambda: local_segments(node, "t") == [1], 60, node.log_tail)
+        wait_until(lambda: "t-0 at offset 0 has a timestamp in the future" in node.log_text(), 60, node.log_tail)
+        self.assert_serves(node, "t")
 
     def test_cluster_action_suffices_for_the_catalog(self):
         node = acls.guarded(self.enterContext(Node("castellan", folder_settings(self.root), start=False)))

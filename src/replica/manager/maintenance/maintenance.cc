@@ -106,6 +106,7 @@ void Maintenance::delete_old_segments_below(Partition& partition, int64_t max_lo
                          partition.log()->segments().active_offset() < partition.log()->log_end_offset() &&
                          partitions_.directories().is_full(*directory);
   const auto deleted = partition.log()->delete_old_segments(context_.now().wall, disk_full, max_log_start);
+  context_.lines.print(partition.log()->folder().take_notices());
   partitions_.collect_removals(partition);
   if (!deleted) {
     if (!io::is_delayed(deleted.error()))
