@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/config/properties.h"
 #include "metadata/controller/activation.h"
+#include "metadata/image/later_release.h"
 #include "metadata/image/metadata_record.h"
 #include "metadata/image/metadata_version.h"
 #include "log/directory/meta_properties.h"
@@ -34,6 +35,7 @@ std::string properties(const Node::Setup& setup, const std::string& host) {
     const std::string at = setup.static_voters ? fmt::format("{}@{}", id, Network::name_of(id)) : setup.aliases ? Network::alias_of(id) : Network::name_of(id);
     addresses += fmt::format("{}{}:{}", addresses.empty() ? "" : ",", at, port);
   }
+  static const image::LaterRelease later_release;
   if (setup.unstable_versions) text += "unstable.feature.versions.enable=true\n";
   return text + fmt::format("controller.quorum.{}={}\n", setup.static_voters ? "voters" : "bootstrap.servers", addresses) + setup.properties;
 }

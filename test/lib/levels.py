@@ -6,8 +6,10 @@ features(node, "downgrade", "--release-version", "4.0", "--unsafe")
 wait_for_level(nodes, 25)
 """
 
+import struct
 import subprocess
 
+from lib import wire
 from lib.messages import ask
 from lib.node import wait_until
 from lib.paths import castellan_binary
@@ -25,6 +27,21 @@ def features(node, *arguments, code=0):
     run = subprocess.run(command, capture_output=True, text=True, timeout=90, check=False)
     assert code in (None, run.returncode), f"{arguments}: exit code {run.returncode}\n{run.stdout}{run.stderr}"
     return run.stdout + run.stderr
+
+
+def raise_stored_level(node):
+    """Changes metadata.version from 33 to 34 in the log and the snapshots of a stopped node, as a later release would."""
+    name = b"metadata.version"
+    for path in (*node.data.glob("__cluster_metadata-0/*.log"), *node.data.glob("**/*.checkpoint")):
+        if path.suffix == ".checkpoint" and name not in path.read_bytes():
+            continue
+        rest, changed = path.read_bytes(), b""
+        while rest:
+            size = 12 + int.from_bytes(rest[8:12])
+            body = rest[21:size].replace(name + b"\0\x21", name + b"\0\x22")
+            changed += rest[:17] + struct.pack(">I", wire.crc32c(body)) + body
+            rest = rest[size:]
+        path.write_bytes(changed)
 
 
 def finalized(node):

@@ -129,7 +129,7 @@ TEST(FeatureRefusals, name_the_way_out) {
   FeatureCluster cluster({{"metadata.version", 22}});
   for (const auto& [name, level, type, words] :
        std::vector<std::tuple<std::string, int16_t, FeatureCluster::Type, std::string>>{
-           {cluster.version, 34, upgrade, "unstable.feature.versions.enable=true"},
+           {cluster.version, 34, upgrade, "only supports versions 7-33"},
            {cluster.version, 99, upgrade, "kafka-features.sh describe"},
            {cluster.version, 21, upgrade, "use kafka-features.sh downgrade"},
            {cluster.version, 23, safe, "use kafka-features.sh upgrade"},

@@ -7,6 +7,7 @@
 #include <array>
 
 #include "common/base/check.h"
+#include "metadata/image/later_release.h"
 
 namespace castellan::image {
 
@@ -32,6 +33,10 @@ static_assert(rows.back().level == MetadataVersion::level_latest_testing);
 
 const Row& row(MetadataVersion version) { return rows[static_cast<size_t>(version.level() - MetadataVersion::level_min)]; }
 
+int16_t last_offered_level(bool unstable_versions_enabled) {
+  return unstable_versions_enabled && LaterRelease::exists() ? MetadataVersion::level_latest_testing : MetadataVersion::level_latest_production;
+}
+
 constexpr std::string_view release_of(std::string_view name) { return name.substr(0, name.find('-')); }
 
 // "a.b.c" -> "a.b"; what has fewer dots stays.
@@ -54,7 +59,7 @@ Result<MetadataVersion> MetadataVersion::from_level(int16_t level) {
 
 Result<MetadataVersion> MetadataVersion::parse(std::string_view text, bool unstable_versions_enabled) {
   const std::string_view wanted = first_two_segments(text);
-  const int16_t last = unstable_versions_enabled ? level_latest_testing : level_latest_production;
+  const int16_t last = last_offered_level(unstable_versions_enabled);
   int16_t found = 0;
   for (const Row& candidate : rows) {
     if (candidate.level > last) break;
@@ -153,8 +158,7 @@ Result<void> validate_feature_dependencies(const Feature& feature, int16_t level
 
 SupportedFeatures supported_features(bool unstable_versions_enabled) {
   SupportedFeatures ranges;
-  const int16_t last =
-      unstable_versions_enabled ? MetadataVersion::level_latest_testing : MetadataVersion::level_latest_production;
+  const int16_t last = last_offered_level(unstable_versions_enabled);
   ranges.emplace(metadata_version_feature, SupportedRange{MetadataVersion::level_min, last});
   for (const Feature& feature : features()) {
     ranges.emplace(feature.name, SupportedRange{feature.level_min(), unstable_versions_enabled ? feature.level_max() : feature.latest_production});

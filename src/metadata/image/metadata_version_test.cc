@@ -24,7 +24,7 @@ TEST(MetadataVersion, AReleaseMeansItsLastProductionLevel) {
   EXPECT_EQ(MetadataVersion::parse("3.7", false)->level(), 19);
   EXPECT_EQ(MetadataVersion::parse("4.0.9-SNAPSHOT", false)->level(), 25);
   EXPECT_FALSE(MetadataVersion::parse("4.5", true));
-  EXPECT_EQ(MetadataVersion::parse("4.5-IV0", true)->level(), 34);
+  EXPECT_FALSE(MetadataVersion::parse("4.5-IV0", true));
 }
 
 TEST(MetadataVersion, UnknownNamesAndLevelsSayWhatIsKnown) {
@@ -81,7 +81,7 @@ TEST(Features, SupportedRangesAreThoseOfKafka44) {
   EXPECT_EQ(ranges.at("metadata.version"), (SupportedRange{7, 33}));
   EXPECT_EQ(ranges.at("kraft.version"), (SupportedRange{0, 1}));
   EXPECT_EQ(ranges.at("share.version"), (SupportedRange{0, 2}));
-  EXPECT_EQ(supported_features(true).at("metadata.version"), (SupportedRange{7, 34}));
+  EXPECT_EQ(supported_features(true).at("metadata.version"), (SupportedRange{7, 33}));
   EXPECT_EQ(ranges.size(), 7u);
 }
 

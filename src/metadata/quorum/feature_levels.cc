@@ -20,7 +20,8 @@ std::string level_with_name(std::string_view feature, int16_t level) {
 
 std::string what_to_install(std::string_view feature, int16_t level, image::SupportedRange range) {
   if (level < range.min) return "Upgrade the feature with the software that wrote this metadata, then start this one.";
-  if (level > supported_range(true, feature).max) return "Install a newer release that supports the level.";
+  if (level > supported_range(true, feature).max)
+    return "Install a newer release that supports the level, or lower it with the software that has set it.";
   return "The level is not stable in this release: set unstable.feature.versions.enable=true, or install a newer "
          "release.";
 }

@@ -10,6 +10,7 @@
 
 #include "log/metadata_snapshot.h"
 #include "metadata/image/image.h"
+#include "metadata/image/later_release.h"
 #include "metadata/quorum/downgrade_marker.h"
 #include "metadata/quorum/feature_levels.h"
 #include "metadata/quorum/logged_access.h"
@@ -62,7 +63,7 @@ struct Cluster {
   void add_user() {
     wire::AlterUserScramCredentialsRequest request;
     request.upsertions.push_back(
-        {.name = "carol", .mechanism = 1, .iterations = 4096, .salt = {1}, .salted_password = {2}});
+        {.name = "carol", .mechanism = 1, .iterations = 4096, .salt = {1}, .salted_password = Bytes(32, 2)});
     ASSERT_TRUE(node.call(request.info().key, 0, *wire::encode_to_bytes(request, 0)));
   }
   // Those who may log in before the quorum has a leader. The node is down.
@@ -237,6 +238,7 @@ TEST(LevelChange, a_controller_that_has_left_stops_counting_after_ten_seconds) {
 }
 
 TEST(UnsupportedLevel, stops_the_node_wherever_it_is_met) {
+  const image::LaterRelease later_release;
   for (const std::string place : {"bootstrap records", "log", "snapshot"}) {
     SCOPED_TRACE(place);
     io::MemoryFileSystem files;
@@ -274,13 +276,13 @@ TEST(UnsupportedLevel, is_named_with_the_way_out) {
     return checked ? "" : checked.error().message;
   };
   EXPECT_EQ(refusal("broker", "later.version", 0), "");
-  EXPECT_TRUE(refusal("broker", "metadata.version", 34).contains("set unstable.feature.versions.enable=true"));
+  EXPECT_TRUE(refusal("broker", "metadata.version", 34).contains("Install a newer release"));
   EXPECT_TRUE(refusal("broker", "metadata.version", 99)
                   .ends_with("kafka-cluster.sh unregister --bootstrap-server HOST:PORT --id 4"));
   EXPECT_TRUE(refusal("controller", "metadata.version", 6).contains("the software that wrote this metadata"));
   EXPECT_EQ(refusal("controller", "later.version", 1),
             "the metadata has later.version at level 1, but node 4 does not know this feature. Install a newer release "
-            "that supports the level.");
+            "that supports the level, or lower it with the software that has set it.");
 }
 
 }  // namespace level_changes_test

@@ -16,13 +16,13 @@ Result<MetadataVersion> choose_metadata_version(const FeatureRequest& request, c
   if (level != asked.end() && request.release_version) {
     return fail(ErrorCode::INVALID_CONFIG, "Use --release-version instead of --feature metadata.version=X to avoid ambiguity.");
   }
-  MetadataVersion version = request.unstable_versions_enabled ? MetadataVersion::latest_testing() : MetadataVersion::latest_production();
+  MetadataVersion version = MetadataVersion::latest_production();
   if (level != asked.end()) {
     TRY(version, MetadataVersion::from_level(level->second));
   } else if (request.release_version) {
     TRY(version, MetadataVersion::parse(*request.release_version, request.unstable_versions_enabled));
   }
-  if (!version.is_production() && !request.unstable_versions_enabled) {
+  if (!version.is_production()) {
     return fail(ErrorCode::INVALID_CONFIG, "metadata.version {} is not yet stable.", version.name());
   }
   return version;

@@ -11,7 +11,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.cluster import Cluster, Writer
-from lib.levels import AUTHORIZED, acl_hosts_and_users, add_acls_and_user, features, finalized, wait_for_level
+from lib.levels import AUTHORIZED, acl_hosts_and_users, add_acls_and_user, features, finalized, raise_stored_level, wait_for_level
 from lib.messages import ask
 from lib.node import Node, wait_until
 from lib.paths import ROOT, castellan_binary, skip, system_under_test
@@ -127,18 +127,14 @@ class FeatureLevels(unittest.TestCase):
             self.assertEqual(seen[-1], seen[0])
 
     def test_nodes_stop_at_a_level_that_they_do_not_support(self):
-        unstable = "unstable.feature.versions.enable"
-        with Quorum(["castellan"], start=False) as quorum:
-            for node in quorum.nodes():
-                node.properties[unstable] = "true"
-            quorum.start()
-            features(quorum.broker, "upgrade", "--feature", "metadata.version=34")
+        with Quorum(["castellan"]) as quorum:
             for node in (quorum.broker, *quorum.controllers):
                 node.stop()
-                node.properties[unstable] = "false"
+                raise_stored_level(node)
+                node.properties["unstable.feature.versions.enable"] = "true"
                 node.start(wait=False)
                 self.assertEqual(node.process.wait(15), 1)
-                self.assertRegex(node.log_tail(1), rf"metadata.version at level 34 \(4.5-IV0\).*{unstable}=true")
+                self.assertRegex(node.log_tail(1), r"metadata.version at level 34 \(4.5-IV0\).*Install a newer release")
                 self.assertEqual("kafka-cluster.sh unregister" in node.log_tail(1), node is quorum.broker)
 
 

@@ -102,12 +102,12 @@ class Operating(unittest.TestCase):
         for code, text in said:
             self.assertTrue(code == 1 and "password=[hidden]" in text and PASSWORD not in text, text)
 
-    def test_it_serves_with_unstable_feature_versions(self):
+    def test_unstable_feature_versions_add_no_level(self):
         node = self.node(unstable_feature_versions_enable="true").start(timeout=20)
         node.produce(node.create_topic("t"), 0, wire.record_batch([(None, b"x")]))
         for option, port in (("--bootstrap-server", node.port), ("--bootstrap-controller", node.controller_port)):
             said = tool("features", option, f"127.0.0.1:{port}", "describe")[1]
-            self.assertRegex(said, r"SupportedMaxVersion: 4.5-IV0\s+FinalizedVersionLevel: 4.5-IV0")
+            self.assertRegex(said, r"SupportedMaxVersion: 4.4-IV2\s+FinalizedVersionLevel: 4.4-IV2")
 
     def test_a_node_whose_principal_lacks_cluster_action_says_so_until_it_has_it(self):
         warning = "this node is User:node on listener CONTROLLER, and that principal lacks CLUSTER_ACTION"

@@ -45,14 +45,25 @@ def plain_login(password):
 class BrokerWithZooKeeper(socketserver.StreamRequestHandler):
     """Responds to ApiVersions 3 without features, and to Metadata 4 with itself and no topic."""
 
+    tagged_fields = b"\0"  # of ApiVersions
+
     def handle(self):
         while size := self.rfile.read(4):
             key, _, correlation = struct.unpack_from(">hhi", self.rfile.read(int.from_bytes(size, "big")))
             host, port = self.server.server_address
-            versions = struct.pack(">hb" + "hhhb" * 2 + "ib", 0, 3, 3, 4, 4, 0, 18, 0, 3, 0, 0, 0)
+            versions = struct.pack(">hb" + "hhhb" * 2 + "i", 0, 3, 3, 4, 4, 0, 18, 0, 3, 0, 0) + self.tagged_fields
             metadata = struct.pack(">iiih9sihhii", 0, 1, 1, 9, host.encode(), port, -1, -1, 1, 0)
             body = versions if key == 18 else metadata
             self.wfile.write(struct.pack(">ii", len(body) + 4, correlation) + body)
+
+
+class BrokerOfALaterRelease(BrokerWithZooKeeper):
+    """Supports metadata.version 7 to 34, and has finalized 34."""
+
+    tagged_fields = b"\2" + b"".join(
+        bytes([tag, 23]) + b"\2\x11metadata.version" + struct.pack(">hhb", *levels, 0)
+        for tag, levels in ((0, (7, 34)), (2, (34, 34)))
+    )
 
 
 class WithPeers(DoctorCase):
@@ -69,6 +80,21 @@ class Broken(WithPeers):
         """https://github.com/jpotts/alfresco-kafka/issues/6, with a controller in the place of ZooKeeper"""
         broker = self.joining(self.node().start(), cluster_id=OTHER_CLUSTER_ID)
         self.assert_finds(broker, "error cluster-id", CLUSTER_ID, OTHER_CLUSTER_ID)
+
+    def test_a_controller_logs_a_broker_of_another_cluster(self):
+        controller = self.node().start()
+        self.joining(controller, cluster_id=OTHER_CLUSTER_ID).start(wait=False)
+        line = f"node 7, which has another cluster id: {OTHER_CLUSTER_ID}, not {CLUSTER_ID}"
+        wait_until(lambda: line in controller.log_text(), 30, controller.log_tail)
+
+    def test_a_broker_logs_that_it_has_the_id_of_the_active_controller_or_of_a_standby(self):
+        quorum = self.quorum()
+        servers = {SERVERS: quorum.bootstrap_controllers}
+        for controller in quorum.controllers:
+            broker = self.joining(controller, controller.node_id, settings=servers).start(wait=False)
+            line = f"this broker has node.id {controller.node_id}, which belongs to a controller"
+            wait_until(lambda broker=broker, line=line: line in broker.log_text(), 30, broker.log_tail)
+            broker.kill()
 
     def test_controllers_with_different_cluster_ids_and_no_leader(self):
         first, second, _ = self.quorum(start=False).controllers
@@ -250,19 +276,21 @@ class Broken(WithPeers):
         self.assert_finds(node, "warning shadowed-setting", "dynamic default is 1", "min.insync.replicas=2")
 
     def test_a_feature_level_that_is_not_supported(self):
-        node = self.node({"unstable.feature.versions.enable": "true"}, formatted=False)
-        format_node(node, "--standalone", "--release-version", "4.5-IV0")
-        self.assert_finds(["--bootstrap-server", node.start().bootstrap], "error feature-level", "metadata.version")
+        target = self.serve(BrokerOfALaterRelease)
+        self.assert_finds(target, "error feature-level", "metadata.version at level 34", also=["incomplete"])
 
     def test_an_unfinished_migration_from_zookeeper(self):
         node = self.node({"zookeeper.metadata.migration.enable": "true"})
         self.assert_finds(node, "error zookeeper", "not finished", "Apache Kafka 3.9")
 
-    def test_a_cluster_with_zookeeper(self):
-        server = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), BrokerWithZooKeeper))
+    def serve(self, broker):
+        server = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), broker))
         threading.Thread(target=server.serve_forever, args=[0.01]).start()
         self.addCleanup(server.shutdown)
-        target = ["--bootstrap-server", f"127.0.0.1:{server.server_address[1]}"]
+        return ["--bootstrap-server", f"127.0.0.1:{server.server_address[1]}"]
+
+    def test_a_cluster_with_zookeeper(self):
+        target = self.serve(BrokerWithZooKeeper)
         self.assert_finds(target, "error kafka-version", "Broker 1 uses ZooKeeper", also=["incomplete"])
 
     def test_brokers_with_different_inter_broker_listeners(self):

@@ -10,6 +10,7 @@ from unittest import mock
 
 from lib import transactions, wire
 from lib.doctor import DoctorCase
+from lib.levels import raise_stored_level
 from lib.node import CLUSTER_ID, wait_until
 from lib.paths import castellan_binary
 from lib.quorum import Quorum, committed_offset, offline_command
@@ -119,17 +120,11 @@ class MetadataLog(WaitCase):
         self.assert_exits(node)
         self.assert_finds(node, "error corrupt-metadata", "no whole snapshot", "drop-metadata")
 
-    def test_a_feature_level_is_not_supported_until_the_setting_returns(self):
-        unstable = "unstable.feature.versions.enable"
-        node = self.node({unstable: "true"}).start()
-        tool(node, "features", "upgrade", "--feature", "metadata.version=34")
-        node.stop()
-        node.properties[unstable] = "false"
+    def test_a_feature_level_is_not_supported(self):
+        node = self.stopped_node()
+        raise_stored_level(node)
         self.assert_exits(node)
-        self.assert_finds(node, "error feature-level", "metadata.version at level 34", f"{unstable}=true")
-        node.properties[unstable] = "true"
-        self.assert_sound(node)
-        node.start()
+        self.assert_finds(node, "error feature-level", "metadata.version at level 34", "Install a newer release")
 
     def test_the_only_voter_has_another_directory_id(self):
         node = self.stopped_node()
