@@ -28,7 +28,7 @@ Result<void> delete_listed_records(Invocation& run) {
     if (const auto& start = results.at(partition))
       run.print("partition: {}\tlow_watermark: {}\n", partition.text(), *start);
     else run.print("partition: {}\terror: {}\n", partition.text(), exception_text(start.error()));
-    if (!results.at(partition)) note_failure();
+    if (!results.at(partition)) run.exit_code = 1;
   }
   if (!run.admin().trouble().empty()) run.warn("WARN {}\n", run.admin().trouble());
   return {};

@@ -4,6 +4,7 @@
 // kafka-topics.
 
 #include "common/base/trimmed.h"
+#include "common/base/words.h"
 #include "common/config/table.h"
 #include "protocol/wire/messages/create_topics_request.h"
 #include "protocol/wire/messages/create_topics_response.h"
@@ -77,7 +78,7 @@ Result<std::vector<Ids>> replica_assignment(const std::string& text) {
 Result<config::ConfigMap> new_topic_settings(const Names& given) {
   config::ConfigMap settings;
   for (const std::string& text : given) {
-    const Names parts = split(trimmed(text), '=');
+    const auto parts = words::split(text, '=');
     if (parts.size() != 2)
       return mistake(
           "requirement failed: Invalid topic config: all configs to be added must be in the format \"key=val\".");

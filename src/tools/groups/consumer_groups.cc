@@ -9,6 +9,7 @@
 
 #include "client/admin/topics.h"
 #include "tools/groups/group_offsets.h"
+#include "tools/groups/streams_description.h"
 
 namespace castellan::cli::admin {
 namespace {
@@ -143,10 +144,24 @@ Result<void> describe_consumer_groups(Invocation& run) {
   return {};
 }
 
+// Says so, if the group is a streams group. The coordinator would accept its offsets.
+Result<bool> refuse_streams_group(Invocation& run, const std::string& id) {
+  const auto group = describe_streams_group(run, id);
+  if (group) {
+    print_error(run,
+                fmt::format("Group '{}' is a streams group. Use kafka-streams-groups.sh to reset its offsets.", id));
+    return true;
+  }
+  const ErrorCode code = group.error().code;
+  if (code == ErrorCode::GROUP_ID_NOT_FOUND || code == ErrorCode::UNSUPPORTED_VERSION) return false;
+  return unexpected(group.error());
+}
+
 Result<Reset> reset_consumer_group(Invocation& run, const std::string& id) {
   const auto group = describe_consumer_group(run.admin(), id);
   if (!group && group.error().code != ErrorCode::GROUP_ID_NOT_FOUND) return unexpected(group.error());
-  if (group && refuse_active(run, id, group->state)) return Reset{id};
+  TRY(const bool is_refused, group ? refuse_active(run, id, group->state) : refuse_streams_group(run, id));
+  if (is_refused) return Reset{id};
   if (run.given.count({"all-topics", "topic", "from-file"}) == 0)
     return run.usage("One of the reset scopes should be defined: --all-topics, --topic.");
   TRY(const GroupOffsets current, committed_offsets(run.admin(), id));

@@ -44,8 +44,6 @@ void print_streams_members(Invocation& run, const StreamsGroup& group) {
 
 void print_streams_state(Invocation& run, const StreamsGroup& group, const Node& coordinator) {
   const bool verbose = run.has("verbose");
-  if (group.group_state == "Empty")
-    run.print("\nError: Streams group '{}' has no active members.\n", for_output(group.group_id));
   Table table{{"GROUP", 15},
               {"COORDINATOR (ID)", 25},
               {"ASSIGNOR", 15},
@@ -73,13 +71,19 @@ Partitions active_partitions(const StreamsGroup& group) {
       }
     }
   }
-  return hash_order(partitions);
+  return partitions;
 }
 
 Result<void> print_streams_offsets(Invocation& run, const StreamsGroup& group) {
   const bool verbose = run.has("verbose");
-  const Partitions partitions = active_partitions(group);
   TRY(GroupOffsets committed, committed_offsets(run.admin(), group.group_id));
+  const Partitions active = active_partitions(group);
+  std::set<Partition> shown(active.begin(), active.end());
+  for (const auto& [partition, at] : committed) {
+    if (at.offset && reads_topic(group, partition.topic)) shown.insert(partition);
+  }
+  if (shown.empty() && group.members.empty()) return {};
+  const Partitions partitions = hash_order(Partitions(shown.begin(), shown.end()));
   TRY(const Offsets starts, offsets_at(run.admin(), partitions, time_earliest));
   TRY(const Offsets ends, offsets_at(run.admin(), partitions, time_latest));
   Table table{{"GROUP", 15},
@@ -159,13 +163,21 @@ std::span<const Streams::Subtopology> subtopologies_of(const StreamsGroup& group
   return {};
 }
 
+bool reads_topic(const StreamsGroup& group, const std::string& topic) {
+  return std::ranges::any_of(subtopologies_of(group), [&](const Streams::Subtopology& part) {
+    return contains(part.source_topics, topic) ||
+           std::ranges::contains(part.repartition_source_topics, topic, &Streams::TopicInfo::name);
+  });
+}
+
 Result<void> print_streams_group(Invocation& run, const std::string& id) {
   TRY(const StreamsGroup group, describe_streams_group(run, id));
+  if (group.group_state == "Empty" && !run.has("topology"))
+    run.warn("\nStreams group '{}' has no active members.\n", for_message(group.group_id));
   if (run.has("topology")) print_topology(run, group);
   else if (run.has("state")) print_streams_state(run, group, run.admin().responder());
-  else if (group.members.empty()) return {};
-  else if (run.has("members")) print_streams_members(run, group);
-  else return print_streams_offsets(run, group);
+  else if (!run.has("members")) return print_streams_offsets(run, group);
+  else if (!group.members.empty()) print_streams_members(run, group);
   return {};
 }
 

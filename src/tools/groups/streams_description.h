@@ -15,6 +15,8 @@ using StreamsGroup = wire::StreamsGroupDescribeResponse::DescribedGroup;
 // GROUP_ID_NOT_FOUND.
 Result<StreamsGroup> describe_streams_group(Invocation& run, const std::string& id);
 std::span<const wire::StreamsGroupDescribeResponse::Subtopology> subtopologies_of(const StreamsGroup& group);
+// Whether it is an input topic or a repartition topic of the topology.
+bool reads_topic(const StreamsGroup& group, const std::string& topic);
 
 Result<void> print_streams_group(Invocation& run, const std::string& id);
 

@@ -69,11 +69,24 @@ Names doomed_topics(Invocation& run, const StreamsGroup& group) {
   return hash_order(names);
 }
 
+// Says so, if the id is that of a consumer group. An id without a group is that of an application before its first
+// start.
+Result<bool> refuse_consumer_group(Invocation& run, const std::string& id) {
+  const auto group = describe_consumer_group(run.admin(), id);
+  if (!group && group.error().code != ErrorCode::GROUP_ID_NOT_FOUND) return unexpected(group.error());
+  if (!group || group->state == "Dead") return false;
+  print_error(run, fmt::format("Group '{}' is not a streams group. Use kafka-consumer-groups.sh or "
+                               "kafka-streams-application-reset.sh to reset its offsets.",
+                               id));
+  return true;
+}
+
 Result<Reset> reset_streams_group(Invocation& run, const std::string& id) {
   const auto group = describe_streams_group(run, id);
   if (!group && (group.error().code != ErrorCode::GROUP_ID_NOT_FOUND || run.has("all-input-topics")))
     return unexpected(group.error());
-  if (group && refuse_active(run, id, group->group_state)) return Reset{id};
+  TRY(const bool is_refused, group ? refuse_active(run, id, group->group_state) : refuse_consumer_group(run, id));
+  if (is_refused) return Reset{id};
   if (run.given.count({"all-input-topics", "input-topic", "from-file"}) == 0)
     return run.usage("One of the reset scopes should be defined: --all-input-topics, --input-topic.");
   TRY(const GroupOffsets current, committed_offsets(run.admin(), id));
@@ -81,13 +94,17 @@ Result<Reset> reset_streams_group(Invocation& run, const std::string& id) {
                                        ? input_partitions(*group, current)
                                        : named_partitions(run, run.given.values("input-topic")));
   TRY_VOID(check_resettable(run.admin(), partitions));
-  if (!std::ranges::all_of(partitions, [&](const Partition& one) { return current.contains(one); })) {
+  const auto is_of_group = [&](const Partition& one) {
+    return current.contains(one) || reads_topic(*group, one.topic);
+  };
+  if (group && !subtopologies_of(*group).empty() && !std::ranges::all_of(partitions, is_of_group)) {
     print_error(run, fmt::format("One or more topics are not part of the group '{}'.", id));
     return Reset{id};
   }
   TRY(Reset reset, plan_reset(run, id, partitions, current));
-  if (!run.has("execute")) return reset;
+  if (!run.has("execute") || reset.offsets.empty()) return reset;
   TRY_VOID(commit_offsets(run.admin(), id, reset.offsets));
+  if (!group) report_new_group(run, id);
   if (const auto done = delete_topics(run.admin(), group ? doomed_topics(run, *group) : Names()); !done) {
     const bool missing = done.error().code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     print_error(run,
@@ -152,6 +169,8 @@ Result<void> act_on_streams_groups(Invocation& run) {
   Table table{
       {"GROUP", 30, Column::fixed}, {"TOPIC", 30, Column::fixed}, {"PARTITION", 10}, {"NEW-OFFSET", 15, Column::fixed}};
   print_resets(run, resets, table);
+  if (!resets.empty() && std::ranges::all_of(resets, [](const Reset& one) { return one.offsets.empty(); }))
+    run.exit_code = 1;
   return {};
 }
 

@@ -104,7 +104,7 @@ constexpr CoordinatorRecords coordinator_records[] = {
     {"group.share.ShareGroupStateMessageFormatter", "__share_group_state", 0, INT16_MAX},
 };
 
-// JSON objects with nothing between them.
+// One JSON object on each line.
 class CoordinatorFormatter final : public Formatter {
  public:
   explicit CoordinatorFormatter(const CoordinatorRecords& kind) : kind_(kind) {}
@@ -112,7 +112,7 @@ class CoordinatorFormatter final : public Formatter {
   Result<void> print(const ConsumedRecord& record, std::string& out) const override {
     const auto json = coordinator_record_json(kind_.topic, kind_.first_type, kind_.last_type, record);
     if (!json) return mistake("Could not read record at offset {} due to: {}", record.offset, json.error().message);
-    out += *json;
+    if (!json->empty()) out += *json + '\n';
     return {};
   }
 

@@ -45,7 +45,7 @@ LINES = [
     "streams-application-reset --application-id a --dry-run",
 ]
 OF_THE_QUORUM = ["cluster cluster-id", "features describe", "quorum describe --status"]
-END_WITH_0_ANYWAY = ("consumer-groups", "share-groups", "delete-records")  # under the names of their scripts
+END_WITH_0_ANYWAY = ("consumer-groups", "share-groups")  # under the names of their scripts
 
 
 def setUpModule():
@@ -395,6 +395,60 @@ class Scripts(unittest.TestCase):
                 lambda: "m-0-1 completed successfully" in run(f"{move} --verify", plan).stdout, 30, "it has moved"
             )
             self.assertTrue((target / "m-0").exists())
+
+
+class FixedSinceKafka440(unittest.TestCase):
+    """The scripts give the results of Apache Kafka's later fixes."""
+
+    def tool(self, line, code=0):
+        done = run(f"kafka-{line} --bootstrap-server {brokers}")
+        self.assertEqual(done.returncode, code, done)
+        return done.stdout
+
+    def offsets_of_stopped(self):
+        rows = self.tool("streams-groups --describe --group stopped --verbose").splitlines()[1:]
+        return {int(row.split()[2]): int(row.split()[3]) for row in rows}
+
+    def test_only_the_tool_of_its_kind_resets_a_group(self):
+        reset = "--reset-offsets --to-earliest --execute"
+        self.assertIn("is a streams group", self.tool(f"consumer-groups {reset} --group stopped --topic t"))
+        self.assertEqual(self.offsets_of_stopped(), {0: 4, 1: 2})
+        self.assertIn("not a streams group", self.tool(f"streams-groups {reset} --group resting --input-topic t", 1))
+
+    def test_a_streams_group_is_reset_for_the_inputs_of_its_topology_also_without_a_commit(self):
+        reset = "streams-groups --reset-offsets --to-latest --dry-run --export"
+        for group in "stopped", "before-its-first-start":
+            rows = self.tool(f"{reset} --group {group} --input-topic t").split()
+            self.assertEqual([row.rpartition(",")[0] for row in sorted(rows)], ["t,0", "t,1", "t,2"])
+        self.assertIn("not part of the group", self.tool(f"{reset} --group stopped --input-topic paid", 1))
+
+    def test_a_failed_deletion_of_records_is_a_failure(self):
+        (folder / "far.json").write_text('{"partitions": [{"topic": "t", "partition": 0, "offset": 999}]}')
+        self.assertIn("OffsetOutOfRange", self.tool("delete-records --offset-json-file far.json", 1))
+
+    def test_a_setting_may_be_empty_but_has_one_equals_sign(self):
+        self.addCleanup(self.tool, "topics --delete --topic kept")
+        self.tool("topics --create --topic kept --config retention.ms=1000=", 1)
+        self.tool("topics --create --topic kept --config cleanup.policy=")
+        self.assertRegex(self.tool("topics --describe --topic kept"), r"cleanup.policy=(,|\n)")
+
+    def test_the_minimum_isr_is_at_most_the_number_of_replicas(self):
+        self.addCleanup(self.tool, "topics --delete --topic single")
+        self.tool("topics --create --topic single --replica-assignment 101 --config min.insync.replicas=2")
+        self.assertEqual(self.tool("topics --describe --topic single --under-min-isr-partitions"), "")
+        self.assertIn("Partition: 0", self.tool("topics --describe --topic single --at-min-isr-partitions"))
+
+    def test_the_first_partition_does_not_stand_for_its_topic(self):
+        self.addCleanup(self.tool, "topics --delete --topic uneven")
+        self.tool("topics --create --topic uneven --replica-assignment 101:102,101:102,101:102")
+        plan = {"version": 1, "partitions": [{"topic": "uneven", "partition": 0, "replicas": [101]}]}
+        (folder / "shrink.json").write_text(json.dumps(plan))
+        self.tool("reassign-partitions --execute --reassignment-json-file shrink.json")
+        self.assertIn("ReplicationFactor: 2", self.tool("topics --describe --topic uneven"))
+        (folder / "uneven.json").write_text('{"version": 1, "topics": [{"topic": "uneven"}]}')
+        said = self.tool("reassign-partitions --generate --topics-to-move-json-file uneven.json --broker-list 101,102")
+        proposed = json.loads(said.split()[-1])["partitions"]
+        self.assertEqual({one["partition"]: len(one["replicas"]) for one in proposed}, {0: 1, 1: 2, 2: 2})
 
 
 class Manuals(unittest.TestCase):

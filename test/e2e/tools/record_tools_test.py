@@ -132,6 +132,8 @@ class RecordTools(unittest.TestCase):
         for line in LINES:
             with self.subTest(line):
                 (code, out, errors), wanted = found[line], expected[line]
+                if re.search("(Offsets|GroupMetadata)MessageFormatter", line):  # 4.4.0 ends no line (KAFKA-21559)
+                    wanted = [wanted[0], re.sub(r'}(?={"key"|\Z)', "}\n", wanted[1]), wanted[2]]
                 self.assertEqual([code, out, bool(errors)], [*wanted[:2], bool(wanted[2])], errors)
                 for error in [] if line.startswith("~") else errors:
                     # Their parser breaks and pads lines.
