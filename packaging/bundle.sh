@@ -55,6 +55,8 @@ bundle_licences() {
   for package in $packages; do cp "$sysroot/usr/share/doc/${package%:*}/copyright" "$1/${package%:*}"; done
   {
     echo "Unchanged parts of these Debian packages are included. On Debian, the command beside each gets its source."
+    # shellcheck source=/dev/null  # of the machine that builds
+    (. "$sysroot/usr/lib/os-release" && echo "The packages are those of $ID ${VERSION_ID:-unstable}.")
     # shellcheck disable=SC2086  # a word each
     query_packages --show --showformat '${Package}: apt-get source ${source:Package}=${source:Version}\n' $packages
   } > "$1/SOURCES"

@@ -88,7 +88,7 @@ Manual container_manual() { return container_command_line().manual(); }
 int run_container(std::span<const std::string> arguments, Environment& environment) {
   const Parsed parsed = container_command_line().parse(arguments, environment.files);
   if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
-  config::ConfigMap variables = process_variables();
+  const config::ConfigMap variables = process_variables();
   auto path = io::join(parsed.value("--final-configs-dir").value_or("/opt/kafka/config"), "server.properties");
   if (parsed.command == "format") path = parsed.value("--config").value_or(path);
   auto plan = prepare_container(path, parsed, variables, environment.files);
@@ -104,9 +104,7 @@ int run_container(std::span<const std::string> arguments, Environment& environme
   std::vector<std::string> formatting{"format", "--ignore-formatted", "--cluster-id=" + plan->cluster_id, "--config",
                                       path};
   formatting.insert(formatting.end(), plan->format_options.begin(), plan->format_options.end());
-  for (const std::string_view word : words::split(variables["CASTELLAN_FORMAT_OPTIONS"], ' ')) {
-    if (!word.empty()) formatting.emplace_back(word);
-  }
+  std::ranges::move(given_format_options(variables), std::back_inserter(formatting));
   return run_storage(formatting, environment);
 }
 

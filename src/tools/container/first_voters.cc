@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include <sstream>
 
 #include "common/base/words.h"
 #include "common/config/addresses.h"
@@ -111,10 +112,19 @@ bool chooses_voters(std::string_view word) {
 
 }  // namespace
 
+std::vector<std::string> given_format_options(const config::ConfigMap& variables) {
+  std::vector<std::string> options;
+  for (const char* name : {"CASTELLAN_FORMAT_OPTIONS", "STORAGE_FORMAT_ARGS"}) {
+    std::istringstream text{std::string(text_at(variables, name))};
+    for (std::string word; text >> word;) options.push_back(word);
+  }
+  return options;
+}
+
 Result<void> choose_first_voters(ContainerPlan& plan, const config::ConfigMap& variables, const io::FileSystem& files) {
   if (!text_at(plan.settings, "process.roles").contains("controller") ||
       !text_at(plan.settings, "controller.quorum.voters").empty() ||
-      std::ranges::any_of(words::split(text_at(variables, "CASTELLAN_FORMAT_OPTIONS"), ' '), chooses_voters) ||
+      std::ranges::any_of(given_format_options(variables), chooses_voters) ||
       std::ranges::any_of(plan.format_options, chooses_voters))
     return {};
   // With this variable cp-kafka formats a controller that joins a running quorum.

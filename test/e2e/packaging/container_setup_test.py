@@ -134,6 +134,7 @@ class Setup(unittest.TestCase):
                 ({"KAFKA_KRAFT_VERSION": "1"}, ["first-host"]),
                 ({"KAFKA_INITIAL_CONTROLLERS": initial}, ["first-host", "other-host"]),
                 ({"CASTELLAN_FORMAT_OPTIONS": "--no-initial-controllers"}, []),
+                ({"STORAGE_FORMAT_ARGS": f"--initial-controllers\n  {initial}\n"}, ["first-host", "other-host"]),
                 (static, []),
                 (static | {"KAFKA_KRAFT_VERSION": "0", "KAFKA_INITIAL_CONTROLLERS": initial}, []),
             )
