@@ -32,10 +32,10 @@ jobs:
       options: --privileged --init
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The upgrade tests read earlier commits.
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v6
         id: cache
         with:
           path: |
@@ -45,7 +45,7 @@ jobs:
           restore-keys: debian-${{ matrix.debian }}-
       - run: git config --global safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v6
         if: always() && steps.cache.outputs.cache-primary-key # after a failure too
         with:
           path: |
@@ -60,8 +60,8 @@ jobs:
     container: debian:13
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates clang-22 git make
-      - uses: actions/checkout@v4
-      - uses: actions/cache/restore@v4
+      - uses: actions/checkout@v7
+      - uses: actions/cache/restore@v6
         id: cache
         with:
           path: /var/cache/ci/ccache
@@ -72,7 +72,7 @@ jobs:
       - run: cmake --build build/clang -j "$(nproc)"
       - run: ctest --test-dir build/clang --output-on-failure -j "$(nproc)"
       - run: cmake --install build/clang --prefix "$RUNNER_TEMP/castellan"
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v6
         if: always() && steps.cache.outputs.cache-primary-key # after a failure too
         with:
           path: /var/cache/ci/ccache

@@ -20,7 +20,7 @@ from lib import conda, maven
 from lib.paths import INTEROP, ROOT, need_program, skip
 
 SOURCES = ROOT / "test" / "interop" / "clients"
-PYTHON_PACKAGES = ["confluent-kafka==2.16.2", "kafka-python==3.0.13", "aiokafka==0.15.0", "cramjam==2.15.1", "python-snappy==0.7.3",
+PYTHON_PACKAGES = ["confluent-kafka==2.17.0", "kafka-python==3.0.13", "aiokafka==0.15.0", "cramjam==2.16.1", "python-snappy==0.7.3",
                    "lz4==4.4.5", "zstandard==0.26.0"]
 
 

@@ -17,7 +17,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-PACKAGES = ["confluent-kafka[avro,json,protobuf]==2.16.2", "fastavro==1.16.0", "protobuf==7.37.1"]
+PACKAGES = ["confluent-kafka[avro,json,protobuf]==2.17.0", "fastavro==1.17.0", "protobuf==7.37.1"]
 
 MONEY = {
     "type": "record",
