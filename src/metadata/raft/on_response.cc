@@ -99,7 +99,9 @@ bool Core::on_response_head(NodeId from, const ResponseHead& head) {
   // It is back, found by its id or by its address.
   const bool leads = head.error == ErrorCode::NONE && head.leader.value >= 0 && (from == head.leader || from.value < 0);
   if (leads) note_leader_is_back(head.leader);
-  if (leads && head.leader == config_.id && !config_.can_become_voter) warn(shared_id_warning(config_.id));
+  // A former combined node can have led its own epoch, but no later one.
+  const bool names_this_broker = head.leader.value >= 0 && head.leader == config_.id && !config_.can_become_voter;
+  if (names_this_broker && (leads || head.epoch > epoch_)) warn(shared_id_warning(config_.id));
 
   Endpoints endpoints;
   if (head.leader_endpoint && head.leader_endpoint->id == head.leader) endpoints.emplace(config_.default_listener, head.leader_endpoint->endpoint);
