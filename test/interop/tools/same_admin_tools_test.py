@@ -58,6 +58,12 @@ STACK_TRACE = r"(?ms)^(Error(?: while executing ACL command)?: [^\n]*\n)(?:java\
 IN_ANY_ORDER = {"kafka-acls", "kafka-broker-api-versions", "kafka-delete-records", "kafka-streams-groups"}
 # What ours add around Apache Kafka's words on standard error.
 FRAME = r"^(ERROR:? |Error while executing config command: |Error occurred: )?(org\.\S+: )?| \(.*\)$"
+# Apache Kafka has fixed these answers since 4.4.0. e2e/tools/admin_tools_test.py checks the right ones.
+FIXED_SINCE = (
+    r"streams-groups --describe --all-groups"
+    r"|streams-groups --reset-offsets --group stopped --input-topic t --"
+    r"|topics --create .*--config retention.ms=$"
+)
 
 
 def answer(stage, command):
@@ -96,6 +102,10 @@ def answers(kind, tools):
 
 
 def agree(theirs, ours):
+    if re.search(FIXED_SINCE, ours[1]):
+        return theirs[2] == ours[2]
+    if ours[1].startswith("kafka-delete-records") and "\terror: " in theirs[3]:  # 4.4.0 exits with 0 (KAFKA-21816)
+        theirs = [*theirs[:2], 1, *theirs[3:]]
     said = [" ".join(re.sub(FRAME, "", line).split()) for line in ours[4].splitlines()]
     heard = " ".join(theirs[4].split())
     return theirs[:4] == ours[:4] and bool(said) == bool(heard) and all(line in heard for line in said)
