@@ -77,9 +77,6 @@ class LocalTier {
 Result<void> install_remote_prefix(io::FileSystem& files, const std::string& directory, const RemotePrefix& prefix);
 
 // --- retention.cc
-// The end of the first segments that lie below the log start, or that these limits expire. -1 is no limit.
-Result<SegmentSet::Iterator> first_retained_segment(LogParts& log, WallTime now, int64_t retention_ms,
-                                                    int64_t retention_bytes, bool disk_full);
 // Takes the segments below that base offset out of the log.
 Result<void> remove_segments_below(LogParts& log, int64_t base_offset, WallTime now);
 

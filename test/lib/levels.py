@@ -30,7 +30,7 @@ def features(node, *arguments, code=0):
 
 
 def raise_stored_level(node):
-    """Changes metadata.version from 33 to 34 in the log and the snapshots of a stopped node, as a later release would."""
+    """Changes metadata.version from 33 to 34 in the metadata of a stopped node, as a later release would."""
     name = b"metadata.version"
     for path in (*node.data.glob("__cluster_metadata-0/*.log"), *node.data.glob("**/*.checkpoint")):
         if path.suffix == ".checkpoint" and name not in path.read_bytes():

@@ -107,7 +107,5 @@ bool effective_flag(const Context& context, std::string_view topic, config::Bool
 inline bool unclean_election_enabled(const Context& context, std::string_view topic) {
   return effective_flag(context, topic, "unclean.leader.election.enable") || planted(Fault::elected_out_of_sync);
 }
-// min.insync.replicas, but not above the topic's replication factor.
-int32_t effective_min_isr(const Context& context, const image::Topic& topic);
 
 }  // namespace castellan::controller

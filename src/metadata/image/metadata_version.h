@@ -38,13 +38,12 @@ class MetadataVersion {
  public:
   static constexpr int16_t level_min = 7;                 // 3.3-IV3: the first for KRaft in production
   static constexpr int16_t level_latest_production = 33;  // 4.4-IV2
-  static constexpr int16_t level_latest_testing = 34;     // 4.5-IV0: known, refused unless unstable versions are enabled
+  static constexpr int16_t level_latest_testing = 34;     // 4.5-IV0: known by its name, but not offered (later_release.h)
 
   // The lowest level. A cluster whose log has no FeatureLevelRecord for metadata.version yet has no MetadataVersion.
   constexpr MetadataVersion() = default;
   static constexpr MetadataVersion minimum() { return MetadataVersion(level_min); }
   static constexpr MetadataVersion latest_production() { return MetadataVersion(level_latest_production); }
-  static constexpr MetadataVersion latest_testing() { return MetadataVersion(level_latest_testing); }
 
   // Errors: INVALID_UPDATE_VERSION with the range of known levels.
   static Result<MetadataVersion> from_level(int16_t level);

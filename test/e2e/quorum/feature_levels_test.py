@@ -11,7 +11,15 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.cluster import Cluster, Writer
-from lib.levels import AUTHORIZED, acl_hosts_and_users, add_acls_and_user, features, finalized, raise_stored_level, wait_for_level
+from lib.levels import (
+    AUTHORIZED,
+    acl_hosts_and_users,
+    add_acls_and_user,
+    features,
+    finalized,
+    raise_stored_level,
+    wait_for_level,
+)
 from lib.messages import ask
 from lib.node import Node, wait_until
 from lib.paths import ROOT, castellan_binary, skip, system_under_test
