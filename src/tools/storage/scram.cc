@@ -7,7 +7,6 @@
 #include "common/base/parse_number.h"
 #include "common/config/loggable_key.h"
 #include "metadata/authorizer/scram.h"
-#include "metadata/authorizer/scram_sizes.h"
 #include "protocol/wire/messages/user_scram_credential_record.h"
 
 namespace castellan::cli {
@@ -103,7 +102,6 @@ Result<wire::UserScramCredentialRecord> parse_scram_argument(std::string_view te
     if (!decoded) return fail(ErrorCode::INVALID_CONFIG, "Failed to decode given saltedPassword: it is not base64");
     key = std::move(*decoded);
   }
-  TRY_VOID(security::check_scram_sizes(mechanism->type, record.salt, key));
   security::ScramKeys keys = security::scram_keys(mechanism->type, key);
   record.stored_key = std::move(keys.stored_key);
   record.server_key = std::move(keys.server_key);

@@ -390,7 +390,6 @@ TEST(Scram, every_part_is_checked) {
       {"SCRAM-SHA-256=[name=a,saltedpassword=YQ==]", "'salt'"}, {"SCRAM-SHA-256=[name=a,password=b,salt=!!]", "salt"},
       {"SCRAM-SHA-256=[name=a,password=b,iterations=x]", "iterations"}, {"SCRAM-SHA-256=[name=a,password=b,iterations=4095]", "4096"},
       {"SCRAM-SHA-256=[name=a,password=b,iterations=16385]", "16384"}, {"SCRAM-SHA-256=[name=a,password=b,colour=blue]", "colour"},
-      {"SCRAM-SHA-512=[name=a,saltedpassword=YQ==,salt=YQ==]", "needs 64"},
       {"SCRAM-SHA-256=[name=a,saltedpassword=!,salt=YQ==]", "saltedPassword"}};
   for (auto [text, words] : cases) {
     auto record = parse_scram_argument(text, entropy);

@@ -92,7 +92,6 @@ class Tools(ToolCase):
             "consumer-groups --validate-regex (",
             "share-groups --delete --group unknown",
             "streams-groups --delete --group unknown",
-            f"delete-records --offset-json-file {offsets}",
             "configs --describe --topic unknown",
             "client-metrics --describe --name unknown",
             "acls --remove --force --topic t --allow-principal User:nobody",
@@ -106,6 +105,8 @@ class Tools(ToolCase):
             with self.subTest(line):
                 self.tool(line, b"x" * 300, code=1)
                 self.tool(f"kafka-{line}", b"x" * 300)
+        for name in "delete-records", "kafka-delete-records":
+            self.tool(f"{name} --offset-json-file {offsets}", code=1)
         self.assertIn("idle", self.printed("consumer-groups reset-offsets idle --topic t --by-duration 1h --execute"))
         self.assertEqual(self.tool("console-consumer t --timeout-ms 1").stderr, b"Processed a total of 0 messages\n")
 
