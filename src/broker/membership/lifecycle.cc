@@ -211,7 +211,6 @@ void Lifecycle::begin_unfencing_if_caught_up() {
       return register_as(IncarnationId{broker_.prng().uuid()});
     }
     state_ = State::unfencing;
-    broker_.partitions().synced_topics().begin_run(broker_.context().broker_epoch);
     log_reporter_.repeat_all();  // reports count for one broker epoch
     broker_.lease().begin();
     return heartbeat();

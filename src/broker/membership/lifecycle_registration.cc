@@ -118,6 +118,8 @@ void Lifecycle::on_registered(const Result<wire::BrokerRegistrationResponse>& re
     refusal = error_name(static_cast<ErrorCode>(response->error_code));
   } else {
     broker_.context().broker_epoch = response->broker_epoch;
+    // The power may fail again during the replay. A loss that this start would find, the next one finds too.
+    broker_.partitions().synced_topics().begin_run(response->broker_epoch);
     attempts_ = 0;
     last_refusal_.clear();
     if (state_ == State::registering) state_ = State::catching_up;

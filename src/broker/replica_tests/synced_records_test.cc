@@ -8,6 +8,7 @@
 #include "broker/testing/test_cluster.h"
 #include "log/directory/partition_folder.h"
 #include "protocol/wire/messages/broker_registration_request.h"
+#include "protocol/wire/messages/broker_registration_response.h"
 #include "protocol/wire/messages/config_record.h"
 #include "protocol/wire/messages/remove_topic_record.h"
 
@@ -98,6 +99,22 @@ TEST_F(SyncedRecords, acknowledged_records_survive_a_power_failure_without_a_flu
   lose_power();
   EXPECT_EQ(partition().high_watermark(), 8);
   EXPECT_EQ(claim(), (wire::SyncedRun{10, {}}));
+}
+
+TEST_F(SyncedRecords, a_power_failure_before_the_logs_are_open_keeps_the_claim) {
+  const image::Image image = std::exchange(test_, nullptr)->image;
+  test_ = std::make_unique<TestBroker>(settings_, disk_);
+  test_->controller.on_call = [](const io::ControllerRequest& request) -> Result<Bytes> {
+    if (request.api_key != wire::BrokerRegistrationRequest::info().key)
+      return castellan::fail(ErrorCode::NOT_CONTROLLER, "none");
+    return wire::encode_to_bytes(wire::BrokerRegistrationResponse{.broker_epoch = 11}, request.api_version);
+  };
+  TestBroker::must(test_->broker->open_directories());
+  test_->broker->start([] {}, [](const std::string& /*reason*/) {});
+  test_->loop.run();
+  test_->image = image;
+  lose_power();
+  EXPECT_EQ(claim(), (wire::SyncedRun{11, {}}));
 }
 
 TEST_F(SyncedRecords, only_acks_all_and_consumers_wait_for_the_disk) {

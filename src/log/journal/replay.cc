@@ -65,19 +65,34 @@ class JournalReplay {
     return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the replay of {} was cancelled", log_.folder().directory());
   }
 
+  // Returns an epoch that no batch has if the log has a gap there. An only replica of another release closes its lost
+  // end with an empty batch of the same epoch.
+  Result<int32_t> log_epoch_at(const record::BatchView& batch) {
+    const SegmentSet& segments = log_.segments();
+    const int64_t offset = batch.base_offset();
+    const auto segment = segments.holding(offset);
+    const bool may_be_compacted = segments.is_sealed(segment) && log_.config().cleanup_compact;
+    if (offset >= segments.start_offset() && offset < segments.end_offset() && !may_be_compacted) {
+      std::vector<BadBytes> bad;
+      TRY(const auto place, segment->second->find(offset, bad));
+      if (bad.empty() && (!place || place->base_offset != offset || place->size != batch.size())) return INT32_MAX;
+    }
+    return log_.leader_epochs().epoch_for_offset(offset).value_or(-1);
+  }
+
   Result<void> replay_batch(const record::BatchView& batch, int32_t preceding_epoch) {
-    const LeaderEpochCache& epochs = log_.leader_epochs();
     const int64_t end = log_.log_end_offset();
+    TRY(const int32_t log_epoch, log_epoch_at(batch));
     ReplayAction action =
         decide_replay({.batch_offset = batch.base_offset(),
                        .batch_epoch = batch.leader_epoch(),
                        .preceding_epoch = preceding_epoch,
                        .settled_end = std::max(log_.segments().start_offset(), options_.compacted_end),
                        .log_end = end,
-                       .log_epoch_at_batch = epochs.epoch_for_offset(batch.base_offset()).value_or(-1),
-                       .log_last_epoch = epochs.epoch_for_offset(end - 1).value_or(-1)});
+                       .log_epoch_at_batch = log_epoch,
+                       .log_last_epoch = log_.leader_epochs().epoch_for_offset(end - 1).value_or(-1)});
     // All that follows a conflict belongs to the same history.
-    if (action == ReplayAction::behind_gap && !conflicts_.empty()) action = ReplayAction::conflict;
+    if (action != ReplayAction::skip && !conflicts_.empty()) action = ReplayAction::conflict;
     switch (action) {
       case ReplayAction::skip: break;
       case ReplayAction::behind_gap: behind_gap_.append_range(batch.bytes()); break;

@@ -150,6 +150,14 @@ TEST_F(Replay, records_that_another_program_has_overwritten_are_kept_for_the_ope
   EXPECT_EQ(kept(), (std::map<std::string, size_t>{{"00000000000000000002.committed.0.truncated", 5}}));
 }
 
+TEST_F(Replay, records_that_another_release_has_skipped_are_kept_for_the_operator) {
+  flush_log({0, 0});
+  write(first_partition, 2, 7);
+  ASSERT_TRUE(bench_.open()->continue_at(5, {}));
+  EXPECT_EQ(open({.only_replica = true}).value()->log_end_offset(), 5);
+  EXPECT_EQ(kept(), (std::map<std::string, size_t>{{"00000000000000000002.committed.0.truncated", 5}}));
+}
+
 TEST_F(Replay, records_behind_a_gap_expire_unless_the_journal_is_damaged) {
   flush_log({0});
   write(first_partition, 5, 7);
