@@ -87,8 +87,7 @@ void Lifecycle::register_broker() {
   auto& version = request.features.emplace_back();
   version.name = image::metadata_version_feature;
   version.min_supported_version = image::MetadataVersion::level_min;
-  version.max_supported_version =
-      unstable ? image::MetadataVersion::level_latest_testing : image::MetadataVersion::level_latest_production;
+  version.max_supported_version = image::supported_features(unstable).at(version.name).max;
   request.rack = broker_.static_server().rack;
   for (const auto& id : directories.online_ids()) request.log_dirs.push_back(id.value);
   request.previous_broker_epoch =
