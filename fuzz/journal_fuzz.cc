@@ -67,7 +67,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
                            data[1] < 224 ? log::encode_journal_header(header) : to_bytes(input)) &&
         files.replace_file("/d/castellan.journal.1", BytesView(groups).first(split)) &&
         files.replace_file("/d/castellan.journal.0", data[0] < 224 ? BytesView(groups).subspan(split) : input));
-  if (data[0] % 16 == 15) CHECK(files.replace_file("/d/t-0/00000000000000000000.journal", input).has_value());
+  if (data[0] % 16 == 15) CHECK(files.replace_file("/d/t-0/00000000000000000000.0.journal", input).has_value());
 
   auto stored = log::read_journal(files, "/d");
   if (!stored) return 0;

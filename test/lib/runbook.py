@@ -62,14 +62,14 @@ def node_id(node: Node) -> int:
 class SeparateRoles(Quorum):
     """One controller that stays up, and three brokers."""
 
-    def __init__(self) -> None:
+    def __init__(self, broker_properties: dict[str, str] | None = None) -> None:
         (self.http_port,) = free_ports(1)
         properties = {**SHORT_TIMEOUTS, "castellan.http.address": f"127.0.0.1:{self.http_port}"}
         self.brokers: list[Broker] = []
         super().__init__(["castellan"], start=False, properties=properties)
         self.brokers += [self.broker, Broker("castellan", 102), Broker("castellan", 103)]
         for broker in self.brokers:
-            broker.properties.update(SHORT_TIMEOUTS)
+            broker.properties.update(SHORT_TIMEOUTS | (broker_properties or {}))
             broker.properties["controller.quorum.bootstrap.servers"] = self.bootstrap_controllers
         self.start()
 

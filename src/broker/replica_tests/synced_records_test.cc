@@ -249,6 +249,13 @@ TEST_F(SyncedRecords, a_stray_gets_the_records_that_only_the_journal_has) {
   EXPECT_EQ(log::Log::open(*disk_, "/data/" + stray->name, {.is_partition = true}, {}).value()->log_end_offset(), 7);
 }
 
+TEST_F(SyncedRecords, a_stray_of_a_partition_that_is_still_assigned_gets_the_entries_of_its_directory) {
+  produce(4);
+  const std::string stray = "/data/" + log::folder_name({"t", 0}, log::FolderKind::stray, Uuid{1, 2});
+  lose_power([&](auto& /*image*/) { TestBroker::must(disk_->rename("/data/t-0", stray)); });
+  EXPECT_EQ(log::Log::open(*disk_, stray, {.is_partition = true}, {}).value()->log_end_offset(), 7);
+}
+
 TEST_F(SyncedRecords, a_folder_that_an_operator_moves_after_a_crash_gets_its_entries) {
   produce(4);
   settings_["log.dirs"] = "/data,/other";
@@ -271,6 +278,23 @@ TEST(SyncedReplicas, each_follower_has_the_committed_records_after_a_power_failu
     cluster.restart(follower, [&] { cluster.disk(follower).crash(); });
     EXPECT_EQ(cluster.values(follower, "t"), (std::vector<std::string>{"a", "b", "c", "d"}));
   }
+}
+
+TEST(SyncedReplicas, a_leader_whose_sync_does_not_end_resigns_and_returns_afterwards) {
+  TestCluster cluster(3);
+  cluster.enable_directory_assignment();
+  cluster.create_topic("t", {1, 2, 3});
+  ASSERT_EQ(cluster.produce(1, "t", "a"), ErrorCode::NONE);
+  store::Flusher::hold(cluster.partition(1, "t"));
+  ASSERT_EQ(cluster.produce(1, "t", "b", 1), ErrorCode::NONE);
+  cluster.run_for(29s);
+  EXPECT_EQ(cluster.leader("t"), 1);
+  cluster.run_for(13s);
+  ASSERT_EQ(cluster.leader("t"), 2);
+  EXPECT_EQ(cluster.produce(2, "t", "c"), ErrorCode::NONE);
+  cluster.at(1).partitions().flusher().release(cluster.partition(1, "t").id());
+  cluster.run_for(15s);
+  EXPECT_EQ(cluster.isr("t").size(), 3U);
 }
 
 TEST(SyncedReplicas, truncated_records_do_not_return_from_the_journal) {

@@ -82,6 +82,8 @@ class JournalTest : public LogTest, io::Workers, io::Clock {
     return found;
   }
 
+  const io::Clock& clock() const { return *this; }
+
   void flip(const std::string& path, uint64_t position) {
     Bytes bytes = bench_.files.read_file(path).value();
     bytes.at(position) ^= 1U;

@@ -3,9 +3,11 @@
 
 #include "log/journal/replay.h"
 
+#include "common/base/parse_number.h"
 #include "common/base/planted_fault.h"
 #include "log/log.h"
 #include "log/segment.h"
+#include "system/io/space_limited_files.h"
 
 namespace castellan::log {
 
@@ -17,33 +19,22 @@ class JournalReplay {
  public:
   JournalReplay(Log& log, const OpenOptions& options) : log_(log), options_(options) {}
 
-  Result<void> replay(const JournalEntry& whole) {
-    TRY_VOID(check_cancelled());
-    const JournalEntry entry = entry_before(whole, options_.journal_end);
-    int32_t preceding_epoch = entry.preceding_epoch;
-    for (BytesView rest = entry.batches; !rest.empty();) {
-      // The bytes may have gone bad since the start. The later batches then lie behind a gap.
-      const auto batch = record::check_batch(rest);
-      if (!batch) return {};
-      TRY_VOID(replay_batch(*batch, std::exchange(preceding_epoch, batch->leader_epoch())));
-      rest = rest.subspan(batch->size());
-    }
+  Result<void> replay(const JournalEntry& entry) {
+    // The bytes may have gone bad since the start. The later batches then lie behind a gap.
+    TRY_VOID(replay_batches(entry.batches, entry.preceding_epoch, options_.clean_shutdown));
     return {};
   }
 
+  // This release leaves such a file also beside its own clean shutdown.
   Result<void> replay_file(const std::string& name) {
-    TRY(const Bytes bytes, log_.folder().files().read_file(log_.folder().path(name), max_moved_entries_bytes));
-    for (BytesView rest = bytes; !rest.empty();) {
-      const auto entry = decode_journal_entry(rest);
-      if (!entry || !has_contiguous_batches(*entry)) {
-        return fail(ErrorCode::KAFKA_STORAGE_ERROR,
-                    "{} is damaged at byte {}. To continue without its records, remove that file",
-                    log_.folder().path(name), bytes.size() - rest.size());
-      }
-      TRY_VOID(replay(*entry));
-      rest = rest.subspan(entry->size());
-    }
-    return {};
+    const std::string path = log_.folder().path(name);
+    TRY(const Bytes bytes, log_.folder().files().read_file(path, max_moved_entries_bytes));
+    const size_t epoch_begin = name.find('.') + 1;
+    const auto epoch = parse_number<int32_t>(name.substr(epoch_begin, name.find('.', epoch_begin) - epoch_begin));
+    TRY(const size_t valid, replay_batches(bytes, epoch.value_or(-1), false));
+    if (valid == bytes.size()) return {};
+    return fail(ErrorCode::KAFKA_STORAGE_ERROR,
+                "{} is damaged at byte {}. To continue without its later records, remove that file", path, valid);
   }
 
   Result<void> finish() {
@@ -65,32 +56,49 @@ class JournalReplay {
     return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the replay of {} was cancelled", log_.folder().directory());
   }
 
-  // Returns an epoch that no batch has if the log has a gap there. An only replica of another release closes its lost
-  // end with an empty batch of the same epoch.
-  Result<int32_t> log_epoch_at(const record::BatchView& batch) {
+  // Returns the size of the valid batches at the front.
+  Result<size_t> replay_batches(BytesView batches, int32_t preceding_epoch, bool is_after_other_program) {
+    TRY_VOID(check_cancelled());
+    size_t position = 0;
+    for (int64_t next_offset = -1; position < batches.size();) {
+      const auto batch = record::check_batch(batches.subspan(position));
+      if (!batch) break;
+      const bool follows_gap = position > 0 && batch->base_offset() != next_offset;
+      if (batch->next_offset() <= options_.journal_end)
+        TRY_VOID(replay_batch(*batch, follows_gap ? -1 : preceding_epoch, is_after_other_program));
+      preceding_epoch = batch->leader_epoch();
+      next_offset = batch->next_offset();
+      position += batch->size();
+    }
+    return position;
+  }
+
+  // An only replica of another release closes its lost end with an empty batch of the same epoch.
+  Result<bool> log_has(const record::BatchView& batch) {
     const SegmentSet& segments = log_.segments();
     const int64_t offset = batch.base_offset();
     const auto segment = segments.holding(offset);
     const bool may_be_compacted = segments.is_sealed(segment) && log_.config().cleanup_compact;
-    if (offset >= segments.start_offset() && offset < segments.end_offset() && !may_be_compacted) {
-      std::vector<BadBytes> bad;
-      TRY(const auto place, segment->second->find(offset, bad));
-      if (bad.empty() && (!place || place->base_offset != offset || place->size != batch.size())) return INT32_MAX;
-    }
-    return log_.leader_epochs().epoch_for_offset(offset).value_or(-1);
+    if (offset < segments.start_offset() || offset >= segments.end_offset() || may_be_compacted) return true;
+    std::vector<BadBytes> bad;
+    TRY(const auto place, segment->second->find(offset, bad));
+    return !bad.empty() || (place && place->base_offset == offset && place->size == batch.size());
   }
 
-  Result<void> replay_batch(const record::BatchView& batch, int32_t preceding_epoch) {
+  Result<void> replay_batch(const record::BatchView& batch, int32_t preceding_epoch, bool is_after_other_program) {
+    const LeaderEpochCache& epochs = log_.leader_epochs();
     const int64_t end = log_.log_end_offset();
-    TRY(const int32_t log_epoch, log_epoch_at(batch));
+    TRY(const bool log_has_batch, log_has(batch));
     ReplayAction action =
         decide_replay({.batch_offset = batch.base_offset(),
                        .batch_epoch = batch.leader_epoch(),
                        .preceding_epoch = preceding_epoch,
                        .settled_end = std::max(log_.segments().start_offset(), options_.compacted_end),
                        .log_end = end,
-                       .log_epoch_at_batch = log_epoch,
-                       .log_last_epoch = log_.leader_epochs().epoch_for_offset(end - 1).value_or(-1)});
+                       .log_epoch_at_batch = epochs.epoch_for_offset(batch.base_offset()).value_or(-1),
+                       .log_last_epoch = epochs.epoch_for_offset(end - 1).value_or(-1),
+                       .log_has_batch = log_has_batch,
+                       .is_after_other_program = is_after_other_program});
     // All that follows a conflict belongs to the same history.
     if (action != ReplayAction::skip && !conflicts_.empty()) action = ReplayAction::conflict;
     switch (action) {
@@ -130,24 +138,29 @@ JournalEntry entry_before(JournalEntry entry, int64_t end_offset) {
 // Two logs that have the same leader epoch at one offset are equal up to it. The first row that fits decides.
 //
 //   the batch begins       also                                              action
+//   at or behind the end   another program has run                           conflict
 //   behind the log end                                                       behind_gap
 //   at the log end         the log ends in another epoch than precedes it    conflict
 //   at the log end                                                           append
 //   below the log end      and below settled_end                             skip
-//   below the log end      the log has another epoch there                   conflict
+//   below the log end      the log has another batch or epoch there          conflict
 //   below the log end                                                        skip
 ReplayAction decide_replay(const ReplayFacts& facts) {
   const auto differ = [](int32_t left, int32_t right) {
     return left >= 0 && right >= 0 && left != right && !planted(Fault::journal_replay_ignores_epoch);
   };
+  if (facts.batch_offset >= facts.log_end && facts.is_after_other_program) return ReplayAction::conflict;
   if (facts.batch_offset > facts.log_end) return ReplayAction::behind_gap;
   if (facts.batch_offset == facts.log_end)
     return differ(facts.preceding_epoch, facts.log_last_epoch) ? ReplayAction::conflict : ReplayAction::append;
   if (facts.batch_offset < facts.settled_end) return ReplayAction::skip;
-  return differ(facts.batch_epoch, facts.log_epoch_at_batch) ? ReplayAction::conflict : ReplayAction::skip;
+  const bool is_same = facts.log_has_batch && !differ(facts.batch_epoch, facts.log_epoch_at_batch);
+  return is_same ? ReplayAction::skip : ReplayAction::conflict;
 }
 
 Result<void> replay_journal(Log& log, std::span<const std::string> moved, const OpenOptions& options) {
+  // A replica that cannot be opened frees no space, and these records have had theirs.
+  const io::ReserveUse reserve;
   JournalReplay replay(log, options);
   for (const std::string& name : moved) TRY_VOID(replay.replay_file(name));
   if (options.journal) TRY_VOID(options.journal([&replay](const JournalEntry& entry) { return replay.replay(entry); }));
@@ -156,14 +169,14 @@ Result<void> replay_journal(Log& log, std::span<const std::string> moved, const 
 
 Result<void> move_entries_to_folder(io::FileSystem& files, const std::string& folder, const ReadEntries& read) {
   Bytes bytes;
-  int64_t first_offset = 0;
+  std::string name;
   TRY_VOID(read([&](const JournalEntry& entry) -> Result<void> {
-    if (bytes.empty()) first_offset = entry.first_offset;
-    if (!entry.batches.empty()) append_journal_entry(bytes, entry);
+    if (bytes.empty())
+      name = segment_file_name(entry.first_offset, fmt::format(".{}{}", entry.preceding_epoch, moved_entries_suffix));
+    bytes.append_range(entry.batches);
     return {};
   }));
-  if (bytes.empty()) return {};
-  return files.replace_file(io::join(folder, segment_file_name(first_offset, moved_entries_suffix)), bytes);
+  return bytes.empty() ? Result<void>{} : files.replace_file(io::join(folder, name), bytes);
 }
 
 }  // namespace castellan::log

@@ -18,7 +18,8 @@ namespace castellan::log {
 class Log;
 struct OpenOptions;
 
-// A file OFFSET.journal in a partition's folder has entries that have left the journal before the log could take them.
+// A file OFFSET.EPOCH.journal in a partition's folder has the batches of entries that have left the journal before the
+// log could take them. EPOCH precedes the first one.
 inline constexpr std::string_view moved_entries_suffix = ".journal";
 
 using VisitEntry = std::function<Result<void>(const JournalEntry& entry)>;
@@ -37,13 +38,16 @@ struct ReplayFacts {
   int64_t log_end = 0;
   int32_t log_epoch_at_batch = -1;
   int32_t log_last_epoch = -1;
+  bool log_has_batch = true;  // It has a batch of that offset and size, or compaction may have changed that one.
+  // Another program has stopped cleanly since. The coordinators may have ended the batch's transaction without it.
+  bool is_after_other_program = false;
 };
 
 enum class ReplayAction : uint8_t {
   skip,        // The log has the batch, or has had it.
   append,      // The batch continues the log.
   behind_gap,  // The log lacks records before it. It was not committed, unless the disk has lost synced bytes.
-  conflict,    // The log has other records there, which another program has written.
+  conflict,    // Another program has continued without it.
 };
 
 ReplayAction decide_replay(const ReplayFacts& facts);

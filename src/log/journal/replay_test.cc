@@ -3,6 +3,7 @@
 
 #include "log/journal/journal_testing.h"
 #include "log/segment.h"
+#include "system/io/space_limited_files.h"
 
 namespace castellan::log {
 namespace replay_test {
@@ -47,16 +48,21 @@ TEST(DecideReplay, a_batch_is_appended_only_to_its_own_history_and_dropped_only_
       if (journaled.empty() || !can_coexist(log, journaled)) continue;
       for (size_t settled_end = 0; settled_end <= log.size(); ++settled_end) {
         const size_t offset = journaled.size() - 1;
-        const ReplayAction action = decide_replay({.batch_offset = static_cast<int64_t>(offset),
-                                                   .batch_epoch = journaled.back(),
-                                                   .preceding_epoch = epoch_at(journaled, offset - 1),
-                                                   .settled_end = static_cast<int64_t>(settled_end),
-                                                   .log_end = std::ssize(log),
-                                                   .log_epoch_at_batch = epoch_at(log, offset),
-                                                   .log_last_epoch = epoch_at(log, log.size() - 1)});
+        ReplayFacts facts{.batch_offset = static_cast<int64_t>(offset),
+                          .batch_epoch = journaled.back(),
+                          .preceding_epoch = epoch_at(journaled, offset - 1),
+                          .settled_end = static_cast<int64_t>(settled_end),
+                          .log_end = std::ssize(log),
+                          .log_epoch_at_batch = epoch_at(log, offset),
+                          .log_last_epoch = epoch_at(log, log.size() - 1)};
+        const ReplayAction action = decide_replay(facts);
         ASSERT_EQ(action, expected_action(log, journaled, settled_end))
             << testing::PrintToString(log) << " " << testing::PrintToString(journaled) << " " << settled_end;
         ++seen[action];
+        facts.is_after_other_program = true;
+        EXPECT_EQ(decide_replay(facts), offset < log.size() ? action : ReplayAction::conflict);
+        facts.log_has_batch = false;
+        EXPECT_EQ(decide_replay(facts), offset < settled_end ? ReplayAction::skip : ReplayAction::conflict);
       }
     }
   }
@@ -132,8 +138,29 @@ TEST_F(Replay, a_retry_of_a_replayed_batch_is_a_duplicate) {
       bench_.batch(1, {.base_offset = 1, .leader_epoch = 0, .producer_id = 9, .producer_epoch = 0, .base_sequence = 0});
   ASSERT_TRUE(journal_->add({first_partition, 1, 2, 0, batch}, {}));
   work();
-  for (const bool is_clean : {true, false})
-    EXPECT_TRUE(open({.clean_shutdown = is_clean}).value()->append_as_leader(batch, 1, {}).value().duplicate);
+  EXPECT_TRUE(open().value()->append_as_leader(batch, 1, {}).value().duplicate);
+}
+
+TEST_F(Replay, after_a_clean_shutdown_of_another_program_it_appends_nothing) {
+  flush_log({0, 0});
+  write(first_partition, 1, 4);
+  EXPECT_EQ(open({.clean_shutdown = true, .recovery_point = 2}).value()->log_end_offset(), 2);
+  EXPECT_EQ(kept(), (std::map<std::string, size_t>{{"00000000000000000002.committed.0.truncated", 2}}));
+}
+
+TEST_F(Replay, it_may_use_the_reserve_of_the_volume) {
+  class NearlyFull final : public io::ForwardingFiles {
+    using ForwardingFiles::ForwardingFiles;
+    Result<io::DiskSpace> disk_space(const std::string& /*path*/) const override {
+      return io::DiskSpace{1 << 30, 1 << 20};
+    }
+  } volume(bench_.files);
+  io::SpaceLimitedFiles limited(volume, clock(), {"/data"});
+  flush_log({0});
+  write(first_partition, 1, 4);
+  const auto log = Log::open(limited, bench_.directory, bench_.config, {.journal = entries()}).value();
+  EXPECT_EQ(log->log_end_offset(), 4);
+  EXPECT_TRUE(io::is_no_space(bench_.try_append(*log, 1).error()));
 }
 
 TEST_F(Replay, a_reopened_log_does_not_get_back_what_it_has_truncated) {
@@ -183,11 +210,12 @@ TEST_F(Replay, entries_in_the_folder_are_replayed_flushed_and_removed) {
   journal_->cut(first_partition, 0);
   work();
   lose_power();
-  const std::string file = bench_.path("00000000000000000001.journal");
+  const std::string file = bench_.path("00000000000000000001.0.journal");
   flip(file, 43);
-  EXPECT_EQ(open().error().message, file + " is damaged at byte 0. To continue without its records, remove that file");
+  EXPECT_EQ(open().error().message,
+            file + " is damaged at byte 0. To continue without its later records, remove that file");
   flip(file, 43);
-  EXPECT_EQ(open().value()->recovery_point(), 4);
+  EXPECT_EQ(open({.clean_shutdown = true}).value()->recovery_point(), 4);
   lose_power();
   EXPECT_FALSE(bench_.files.exists(file));
   EXPECT_EQ(open().value()->log_end_offset(), 4);

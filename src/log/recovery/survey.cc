@@ -62,7 +62,7 @@ Result<Findings> survey(LogParts& log, std::span<const io::DirectoryEntry> entri
       findings.first_snapshot = findings.first_snapshot.value_or(*base);
     } else if (suffix == rescan_suffix) {
       findings.rescans.insert(*base);
-    } else if (suffix == moved_entries_suffix) {
+    } else if (suffix.ends_with(moved_entries_suffix)) {
       findings.moved_entries.push_back(entry.name);
     } else if (suffix.ends_with(truncated_suffix)) {
       note_truncated_file(folder, entry.name);

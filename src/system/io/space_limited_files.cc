@@ -14,6 +14,8 @@ namespace {
 // Other programs may write to the volume too.
 constexpr std::chrono::seconds allowance_lifetime{1};
 
+thread_local int reserve_uses = 0;
+
 // A file takes whole blocks, which matters when many partitions get one small batch each.
 uint64_t space_for_append(uint64_t position, uint64_t length) {
   constexpr uint64_t block = 4096;
@@ -22,6 +24,9 @@ uint64_t space_for_append(uint64_t position, uint64_t length) {
 }
 
 }  // namespace
+
+ReserveUse::ReserveUse() { ++reserve_uses; }
+ReserveUse::~ReserveUse() { --reserve_uses; }
 
 uint64_t reserve_bytes(const DiskSpace& space) { return std::min<uint64_t>(space.total_bytes / 100 * 8, 256 << 20); }
 
@@ -49,6 +54,7 @@ class SpaceLimitedFiles::LimitedFile final : public ForwardingFile {
   // An upload frees space, but needs two records in __remote_log_metadata first. They may use most of the reserve,
   // because the metadata log and the checkpoints can take a large part of it during a long outage of the store.
   Result<void> admit(uint64_t position, uint64_t length) {
+    if (reserve_uses > 0) return {};
     auto admitted = files_.admit(directory_, *this, position, length);
     if (admitted || !path().contains("/__remote_log_metadata-")) return admitted;
     const auto space = files_.disk_space(files_.directories_[directory_]);

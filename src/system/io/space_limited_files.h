@@ -25,6 +25,14 @@ uint64_t reserve_bytes(const DiskSpace& space);
 // The free bytes outside the reserve.
 uint64_t bytes_above_reserve(const DiskSpace& space);
 
+// Lets the writes of this thread use the reserve while it lives.
+class ReserveUse {
+ public:
+  ReserveUse();
+  ReserveUse(const ReserveUse&) = delete;
+  ~ReserveUse();
+};
+
 class SpaceLimitedFiles final : public ForwardingFiles {
  public:
   // The limit applies to the files in `directories` that have ".log" in their name.

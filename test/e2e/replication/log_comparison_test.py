@@ -13,6 +13,7 @@ from lib.node import wait_until
 from lib.previous_release import previous_binary
 
 PROPERTIES = {"broker.session.timeout.ms": "4000", "broker.heartbeat.interval.ms": "500"}
+UNSYNCED = {"castellan.log.sync.enable": "false"}  # A crashed replica then leaves the ELR.
 UNCLEAN = 1
 BROKER = 4
 
@@ -74,7 +75,7 @@ class LogComparison(unittest.TestCase):
         self.wait_for_values(b"first", b"committed later")
 
     def test_a_last_leader_that_has_lost_synced_records_is_not_elected_by_the_timeout(self):
-        self.begin(**{"castellan.unclean.recovery.timeout.ms": "0"})
+        self.begin(**UNSYNCED, **{"castellan.unclean.recovery.timeout.ms": "0"})
         first, second, third = self.brokers
         third.stop()
         self.write(b"second", acks=-1)
@@ -209,7 +210,7 @@ class LogComparison(unittest.TestCase):
         self.start(second, third)
 
     def test_committed_records_that_an_unclean_election_gave_up_do_not_beat_the_last_leaders(self):
-        self.begin()
+        self.begin(**UNSYNCED)
         first, second, third = self.brokers
         third.stop()
         second.stop()
@@ -238,7 +239,7 @@ class LogComparison(unittest.TestCase):
         self.wait_for_values(b"first", b"later")
 
     def test_an_emptied_log_without_an_epoch_does_not_beat_later_records(self):
-        self.begin(has_second_disk=True)
+        self.begin(has_second_disk=True, **UNSYNCED)
         self.abandon_an_emptied_log(self.move_to_spare_disk)  # The copy has only the epochs of its batches.
         self.wait_for_line(self.controller, "waits for an operator")
         self.brokers[0].stop()

@@ -63,10 +63,10 @@ class CombinedNodes(unittest.TestCase):
         self.replace_voter()
         self.records.assert_all_served()
 
-    def replace_the_last_leaders_disk(self):
+    def replace_the_last_leaders_disk(self, wait):
         self.kill_all()
         start(*self.intact)
-        self.wait_until_offline()
+        wait()
         format_new_disk(self.failed, self.failed.data)
         self.failed.start()
         self.failed.restart()
@@ -75,11 +75,11 @@ class CombinedNodes(unittest.TestCase):
 
     def test_the_last_leader_gets_a_new_disk_during_an_outage_of_all_nodes(self):
         self.begin()
-        self.replace_the_last_leaders_disk()
+        self.replace_the_last_leaders_disk(lambda: self.records.wait_for_isr(*self.intact))
 
     def test_the_same_without_eligible_leader_replicas(self):
         self.begin(NO_ELR)
-        self.replace_the_last_leaders_disk()
+        self.replace_the_last_leaders_disk(self.wait_until_offline)
 
     @only_in_full
     def test_the_new_disk_has_the_old_directory_id(self):

@@ -15,8 +15,8 @@ OFFLINE = Runbook("offline-partitions")
 
 class PartitionWaits(unittest.TestCase):
     def setUp(self):
-        """All three brokers have crashed, and the first one led last."""
-        self.cluster = self.enterContext(SeparateRoles())
+        """All three brokers have crashed without syncs, and the first one led last."""
+        self.cluster = self.enterContext(SeparateRoles({"castellan.log.sync.enable": "false"}))
         self.first, self.second, self.third = self.cluster.brokers
         self.records = Records(self.cluster.brokers, min_isr=1)
         self.records.write(3)

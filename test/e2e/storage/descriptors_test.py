@@ -84,7 +84,7 @@ class Descriptors(unittest.TestCase):
             client.api_versions()
 
     def test_a_write_that_was_lost_while_its_segment_was_closed_is_reported_as_damage(self):
-        node = self.enterContext(Node(start=False))
+        node = self.enterContext(Node(start=False, properties={"castellan.log.sync.enable": "false"}))
         node.format()
         node.start(prefix=("prlimit", f"--nofile={FILES}:{FILES}"))
         node.create_topic("t", FILES // 2, segment_ms=60_000)

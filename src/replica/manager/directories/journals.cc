@@ -167,8 +167,16 @@ bool Journals::is_assigned(const TopicIdPartition& id) const {
 void Journals::copy_to_stray(const std::string& folder, int32_t index) {
   const auto topic = log::read_partition_metadata(context_.files, folder).value_or(std::nullopt);
   const TopicIdPartition id{topic.value_or(TopicId{}), index};
-  if (!has_entries(id) || is_assigned(id)) return;
-  const auto copy = [&files = context_.files, folder, read = reader(id, io::parent(folder))] {
+  if (!has_entries(id)) return;
+  const std::string directory = io::parent(folder);
+  log::ReadEntries read = reader(id, directory);
+  if (is_assigned(id)) {
+    // The entries of this directory belong to its live folder, or else to the stray, which was that folder.
+    const log::TopicPartition name{context_.image().topics.topic(id.topic)->name, index};
+    if (context_.files.is_directory(directories_.by_path(directory)->state->folder_path(name))) return;
+    read = std::bind_front(&log::Journal::read_entries, of(directory), id);
+  }
+  const auto copy = [&files = context_.files, folder, read] {
     return log::move_entries_to_folder(files, folder, read);
   };
   if (!has_started_) return on_copied(id, folder, copy());
@@ -181,6 +189,7 @@ void Journals::on_copied(const TopicIdPartition& id, const std::string& folder, 
   if (copied) {
     // During the start, another stray may belong to the same partition.
     if (has_started_ && !is_assigned(id)) cut(id, 0);
+    if (!has_started_ && is_assigned(id)) of(io::parent(folder))->cut(id, 0);
     return;
   }
   not_copied_.insert(id);

@@ -39,7 +39,7 @@ class Journals {
   log::ReadEntries reader(const TopicIdPartition& id, std::string_view directory) const;
   void cut(const TopicIdPartition& id, int64_t offset);
   void release(const TopicIdPartition& id, int64_t offset);
-  // Gives a stray the entries of its partition, unless the metadata gives that to this broker. During the start the
+  // Gives a stray the entries of its partition, except those that belong to a replica's folder. During the start the
   // loop waits for the disk. After an error the journal keeps them for the next start.
   void copy_to_stray(const std::string& folder, int32_t index);
   // Drops the entries of the partitions that the metadata does not give to this broker. Their strays have them.

@@ -31,16 +31,17 @@ bool Resignations::are_supported() const {
 partition::ReplicaView Resignations::view_of(const Partition& partition) const {
   const image::Partition& metadata = partition.metadata();
   const auto is_lost = [&](NodeId replica) { return metadata.directory_of(replica) == directory_lost; };
-  partition::ReplicaView view{.now = context_.now().monotonic,
-                              .self = context_.node_id,
-                              .leader = metadata.leader(),
-                              .partition_epoch = metadata.partition_epoch(),
-                              .isr = metadata.isr(),
-                              .replicas = metadata.replicas().size(),
-                              .is_lost = is_lost(context_.node_id),
-                              .all_are_lost = std::ranges::all_of(metadata.replicas(), is_lost),
-                              .unclean_election = partition.config().unclean_leader_election_enable,
-                              .disk_hangs = logs_.directories().hangs(partition.directory())};
+  partition::ReplicaView view{
+      .now = context_.now().monotonic,
+      .self = context_.node_id,
+      .leader = metadata.leader(),
+      .partition_epoch = metadata.partition_epoch(),
+      .isr = metadata.isr(),
+      .replicas = metadata.replicas().size(),
+      .is_lost = is_lost(context_.node_id),
+      .all_are_lost = std::ranges::all_of(metadata.replicas(), is_lost),
+      .unclean_election = partition.config().unclean_leader_election_enable,
+      .disk_hangs = partition.is_sync_hanging() || logs_.directories().hangs(partition.directory())};
   const RepairProgress& repairs = partition.repairs();
   if (planted(Fault::damaged_replica_leads)) return view;
   const bool is_unreadable = unreadable_.contains(partition.id());

@@ -59,6 +59,8 @@ class Flusher {
   // Holds the high watermark and the next Fetch back until the records that the log has now are on disk. It is called
   // before the partition's state hears of the new log end.
   void require_durable(Partition& partition);
+  // Lets a replica resign while its records do not reach the disk. Returns whether it must be called again later.
+  bool watch(Partition& partition);
   // Offers an append to the journal. Returns the journal that has taken it, which the caller starts, or null.
   log::Journal* add_to_journal(Partition& partition, BytesView batches, const log::AppendResult& appended);
 

@@ -45,6 +45,25 @@ void Flusher::require_durable(Partition& partition) {
   if (needs_start(partition) && !partition.flush_.failed) start(partition);
 }
 
+// The heartbeats continue while a disk hangs, and a leader's followers have nothing to complain of.
+bool Flusher::watch(Partition& partition) {
+  FlushState& flush = partition.flush_;
+  const MonotonicTime now = context_.now().monotonic;
+  const bool waits = partition.awaits_durable_end();
+  const int64_t end = waits ? partition.durable_end() : -1;
+  if (std::exchange(flush.watched_end, end) != end) flush.watched_since = now;
+  const auto waited = std::chrono::duration_cast<std::chrono::milliseconds>(now - flush.watched_since);
+  // A flush that fails has its own message and resignation.
+  const bool hangs = waits && !flush.failed && waited > context_.server().milliseconds("replica.lag.time.max.ms");
+  if (hangs && !flush.hangs) {
+    context_.lines.complain(fmt::format(
+        "{} commits no records here, because the disk of {} has not ended a sync for {} ms. Check that disk",
+        partition.name(), partition.directory(), waited.count()));
+  }
+  if (std::exchange(flush.hangs, hangs) || hangs) partitions_.update_resignation(partition);
+  return waits;
+}
+
 log::Journal* Flusher::add_to_journal(Partition& partition, BytesView batches, const log::AppendResult& appended) {
   const auto bytes = static_cast<size_t>(appended.bytes);
   // A move compares its copy with what is on disk, which must not grow during its hold.

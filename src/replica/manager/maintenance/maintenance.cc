@@ -177,7 +177,7 @@ void Maintenance::write_high_watermarks() {
     note(state.high_watermarks, partition.high_watermark(), Checkpoints::high_watermarks);
     // Above the stored recovery point, a recovery takes damage for a torn write.
     note(state.recovery_points, partition.log()->recovery_point(), Checkpoints::recovery_points);
-    return false;
+    return partitions_.flusher().watch(partition);
   };
   partitions_.for_each_due(Periodic::high_watermark_checkpoint, visit,
                            completions_.bind([this, changed] { store_checkpoints(*changed); }));

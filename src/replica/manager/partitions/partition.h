@@ -54,6 +54,10 @@ struct Reopening;
 struct FlushState {
   int64_t required = 0;  // flush.messages or flush.ms: no record below is acknowledged before it is on disk
   partition::SyncProgress progress;
+  // Flusher::watch has seen records wait behind this durable end since that time.
+  int64_t watched_end = -1;
+  MonotonicTime watched_since;
+  bool hangs = false;
   // After a move, a crash brings the old folder back until its new name is on disk. Meanwhile only what was flushed
   // there counts as flushed.
   int64_t flushed_in_old_folder = INT64_MAX;
@@ -137,6 +141,8 @@ class Partition {
   bool depends_on_flush(int64_t end_offset = INT64_MAX) const {
     return awaits_sync(end_offset) || (awaits_durable_end(end_offset) && !flush_.progress.awaits_only_journal());
   }
+  // Its records have waited for the disk for longer than replica.lag.time.max.ms.
+  bool is_sync_hanging() const { return flush_.hangs && awaits_durable_end(); }
   // Returns the end of the offsets that others may count on, if all were synced. It stays while the log is offline.
   std::optional<int64_t> promised_end() const;
   // The caller waits for the end of awaits_flush. Without this call, the end of a write only moves the high watermark.
