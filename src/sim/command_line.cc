@@ -31,6 +31,7 @@ struct Arguments {
   std::string fault;
   std::string without;
   size_t reactors = 0;
+  bool without_syncs = false;
   int steps = -1;
   int jobs = 1;
   bool trace = false;
@@ -84,6 +85,7 @@ std::optional<Options> options_of(const Arguments& arguments) {
   }
   options.profile = profile->second;
   if (arguments.steps >= 0) options.steps = arguments.steps;
+  options.without_syncs = arguments.without_syncs;
   if (arguments.reactors > 0) options.reactors = arguments.reactors;
   for (size_t at = 0; at < arguments.without.size();) {
     const size_t end = std::min(arguments.without.find(',', at), arguments.without.size());
@@ -232,6 +234,7 @@ int main(int count, char** arguments) {
     command->add_option("--profile", given.profile, "short: seconds of storm; long: minutes; replicas, transactions, balance: with brokers; cluster: everything; tiered: cluster with tiered storage")->capture_default_str();
     command->add_option("--fault", given.fault, "with this mistake planted; see faults");
     command->add_option("--reactors", given.reactors, "of each broker, instead of 1 to 4 by the seed");
+    command->add_flag("--without-syncs", given.without_syncs, "cluster and tiered: all brokers opt out of syncs, whatever the seed says");
     command->add_option("--without", given.without, "kinds of trouble to leave out, separated by commas");
     command->add_option("--steps", given.steps, "of the storm, instead of what the seed says");
   };

@@ -49,12 +49,14 @@ void record_seed(const PlantedFault& fault, uint64_t seed, std::string_view chec
   EXPECT_TRUE(std::ofstream(seeds_path) << text << std::flush) << "cannot write " << seeds_path;
 }
 
+bool of_journal(Fault fault) { return fault >= Fault::journal_not_awaited && fault <= Fault::move_compares_recovery_points; }
+
 // A run of the whole cluster is expensive. So the search skips the seeds whose plan lacks what the fault needs.
 bool may_find(Fault fault, uint64_t seed) {
   using enum cluster::Disturbance;
   using cluster::Ending;
-  const cluster::Plan plan = cluster::make_plan(seed, {}, 3);
-  const cluster::Plan tiered = cluster::make_tiered_plan(seed, {});
+  const cluster::Plan plan = cluster::make_plan(seed, {}, 3, of_journal(fault));
+  const cluster::Plan tiered = cluster::make_tiered_plan(seed, {}, 1, false);
   const bool shortage = plan.has(full_disk) || plan.has(descriptor_limit);
   const bool journals = plan.syncs_all() && plan.journal_bytes > 0 && !plan.flushes;
   const Plan quorum = make_plan(seed, Profile::brief, {});
@@ -126,11 +128,13 @@ TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
     // That one first: it spares the search until a change of the protocol gives the seeds other runs.
     const uint64_t seed = turn > 0 ? turn : std::min(recorded_seed(GetParam()), seeds_max());
     if (turn > 0 && !may_find(GetParam().fault, seed)) continue;
+    // Syncs would hide many of the other faults.
+    const Options options{.seed = seed, .profile = profile, .without = without, .without_syncs = !of_journal(GetParam().fault), .reactors = reactors};
     const auto violation = [&] {
       const ScopedFault fault(GetParam().fault);
-      return run_seed({.seed = seed, .profile = profile, .without = without, .reactors = reactors}).violation;
+      return run_seed(options).violation;
     }();
-    if (!violation || run_seed({.seed = seed, .profile = profile, .without = without, .reactors = reactors}).violation) continue;
+    if (!violation || run_seed(options).violation) continue;
     if (std::getenv("RECORD")) record_seed(GetParam(), seed, violation->checker);
     else if (turn > 0) fmt::print("{}: the recorded seed is outdated; RECORD=1 replaces it with {}\n", GetParam().name, seed);
     fmt::print("{}: seed {}: {}: {}\n", GetParam().name, seed, violation->checker, violation->what);

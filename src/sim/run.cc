@@ -311,6 +311,7 @@ std::string replay_command(const Options& options) {
     if (options.without.test(i)) without += fmt::format("{}{}", without.empty() ? "" : ",", name_of(static_cast<Trouble>(i)));
   }
   if (!without.empty()) command += " --without " + without;
+  if (options.without_syncs) command += " --without-syncs";
   if (options.reactors) command += fmt::format(" --reactors {}", *options.reactors);
   if (options.steps) command += fmt::format(" --steps {}", *options.steps);
   return command;

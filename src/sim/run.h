@@ -31,6 +31,7 @@ struct Options {
   std::optional<int> steps;   // of the storm, instead of what the seed says
   std::function<void(const std::string& line)> trace;
   ModelTrace* model_trace = nullptr;
+  bool without_syncs = false;                  // All brokers of a whole cluster opt out.
   std::optional<size_t> reactors;              // of each broker, instead of what the seed says
   cluster::Disturbances without_disturbances;  // `without`, for the cluster profile
 };

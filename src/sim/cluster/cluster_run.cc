@@ -127,7 +127,7 @@ std::vector<std::unique_ptr<ClusterRun>>& abandoned_runs() {
 
 Plan plan_of(const Options& options) {
   const auto make = options.profile == Profile::tiered ? make_tiered_plan : make_plan;
-  return make(options.seed, options.without_disturbances, options.reactors);
+  return make(options.seed, options.without_disturbances, options.reactors, !options.without_syncs);
 }
 
 Outcome run_cluster(const Options& options) {

@@ -168,7 +168,7 @@ std::optional<Disturbance> find_disturbance(std::string_view name) {
   return static_cast<Disturbance>(found - disturbance_names.begin());
 }
 
-Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reactors) {
+Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reactors, bool may_sync) {
   Prng random(seed ^ 0x1f83d9abfb41bd6bULL);
   const auto members = [&](double chance) {
     return random.chance(chance) ? static_cast<int>(random.between(1, 3)) : 0;
@@ -193,7 +193,7 @@ Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reacto
   plan.steps = static_cast<int>(random.between(5, 14));
   plan_disturbances(plan, random);
   plan_volumes(plan, Prng(seed ^ 0x3c6ef372fe94f82bULL));
-  plan_syncs(plan, Prng(seed ^ 0x5be0cd19137e2179ULL));
+  if (may_sync) plan_syncs(plan, Prng(seed ^ 0x5be0cd19137e2179ULL));
   plan_topics(plan, random);
   plan.high_rate = plan.acks_one && plan.segment_bytes > 8192 && random.chance(0.5);
   plan.ending = one_of(random, {Ending::none, Ending::stop, Ending::kill, Ending::power});

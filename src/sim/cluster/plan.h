@@ -115,7 +115,7 @@ struct Plan {
   int segment_bytes = 1024;
   int index_interval_bytes = 4096;
   bool flushes = false;       // flush.messages=1
-  bool syncs = true;          // castellan.log.sync.enable
+  bool syncs = false;         // castellan.log.sync.enable
   bool toggles_sync = false;  // The events topic opts out and in again.
   int journal_bytes = 0;
   int64_t retention_ms = -1;  // applies to the events topic
@@ -162,6 +162,7 @@ struct Plan {
 };
 
 // Leaving out a kind of disturbance changes nothing else in the plan.
-Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reactors = std::nullopt);
+Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reactors = std::nullopt,
+               bool may_sync = true);
 
 }  // namespace castellan::sim::cluster

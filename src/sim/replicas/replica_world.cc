@@ -21,7 +21,9 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr uint64_t events_of_replicas_max = 5'000'000;
+// These profiles test what the ISR alone protects. The profile "cluster" has the syncs.
 constexpr std::string_view broker_properties =
+    "castellan.log.sync.enable=false\n"
     "broker.heartbeat.interval.ms=200\nbroker.session.timeout.ms=1200\nreplica.lag.time.max.ms=1200\nreplica.fetch."
     "wait.max.ms=200\n"
     "replica.socket.timeout.ms=700\ninitial.broker.registration.timeout.ms=3600000\noffsets.topic.num.partitions=1\n"

@@ -53,8 +53,8 @@ void plan_tiered_topics(Plan& plan, Prng& random) {
 
 }  // namespace
 
-Plan make_tiered_plan(uint64_t seed, Disturbances without, std::optional<size_t> reactors) {
-  Plan plan = make_plan(seed, {}, reactors);
+Plan make_tiered_plan(uint64_t seed, Disturbances without, std::optional<size_t> reactors, bool may_sync) {
+  Plan plan = make_plan(seed, {}, reactors, may_sync);
   Prng random(seed ^ 0x510e527fade682d1ULL);
   TieredPlan& tiered = plan.tiered.emplace();
   plan.high_rate = false;

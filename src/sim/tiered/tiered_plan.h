@@ -18,7 +18,8 @@ std::string any_object_kind(Prng& random);
 
 enum class Tiering : uint8_t { copies, copy_disabled, disabled };
 
-Plan make_tiered_plan(uint64_t seed, Disturbances without, std::optional<size_t> reactors = std::nullopt);
+Plan make_tiered_plan(uint64_t seed, Disturbances without, std::optional<size_t> reactors = std::nullopt,
+                      bool may_sync = true);
 
 // The topic settings that switch to that mode.
 std::map<std::string, std::string> tiering_configs(const TieredPlan& plan, Tiering mode);
