@@ -246,6 +246,24 @@ groups:
           description: "Its log names the directory and the error."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/failed-disk.md
 
+      - alert: CastellanJournalDamaged
+        expr: castellan_journal_damaged_total > 0 and on (job, instance) castellan_uptime_seconds < 3600
+        labels: {severity: critical}
+        annotations:
+          summary: "The journal of {{ $labels.logDirectory }} on {{ $labels.instance }} was damaged."
+          description: "That broker may have lost committed records. The other replicas have them."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/failed-disk.md
+
+      - alert: CastellanSlowSyncs
+        expr: rate(castellan_journal_write_seconds_sum[5m]) / rate(castellan_journal_write_seconds_count[5m]) > 0.1
+          or castellan_journal_fill_ratio > 0.9
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.logDirectory }} on {{ $labels.instance }} is too slow for its load."
+          description: "Each committed record waits for its syncs."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/slow-syncs.md
+
       - alert: CastellanDamagedPartitions
         expr: castellan_damaged_partitions > 0
         labels: {severity: critical}

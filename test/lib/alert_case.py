@@ -18,7 +18,7 @@ from lib.watching import watched
 
 RULES = (ROOT / "packaging/monitoring/alerts.yml").read_text()
 # These depend on the machine that runs the test.
-OF_THE_MACHINE = {"DiskFilling", "EventLoopStalled", "EventLoopSaturated"}
+OF_THE_MACHINE = {"DiskFilling", "EventLoopStalled", "EventLoopSaturated", "SlowSyncs"}
 
 
 def shortened(rules: str) -> str:

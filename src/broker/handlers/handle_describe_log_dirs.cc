@@ -81,6 +81,8 @@ void reply_with_log_dirs(Broker& broker, const RequestPtr& request, const Wanted
       if (details->second) result.unknown_tagged_fields.push_back(wire::encode_directory_details(*details->second));
       else result.error_code = static_cast<int16_t>(ErrorCode::KAFKA_STORAGE_ERROR);
     }
+    if (const auto mean = directory->sync_times.slow_mean(broker.now().monotonic); mean && request->version() >= 2)
+      wire::add_obstacle(result.unknown_tagged_fields, wire::slow_syncs_tag, fmt::format("{} ms", mean->count()));
     if (request->version() >= 4) {
       if (auto space = broker.context().files.disk_space(directory->path)) {
         result.total_bytes = static_cast<int64_t>(space->total_bytes);

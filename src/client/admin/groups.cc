@@ -71,6 +71,7 @@ Result<Group> describe_classic_group(Admin& admin, const std::string& id) {
                 found.protocol_type);
   }
   Group group{id, found.group_state, found.protocol_data, admin.responder()};
+  group.has_only_offsets = found.protocol_type.empty();
   for (const auto& one : found.members) {
     group.members.push_back({one.member_id, one.group_instance_id, one.client_id, one.client_host});
     if (one.member_assignment.size() < sizeof(int16_t)) continue;

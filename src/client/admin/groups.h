@@ -40,6 +40,7 @@ struct Group {
   std::optional<int64_t> epoch = {};
   std::optional<int64_t> target_epoch = {};
   std::vector<GroupMember> members = {};
+  bool has_only_offsets = false;  // no member has ever joined, so it can still become a group of any kind
 };
 
 struct GroupOffset {

@@ -96,6 +96,9 @@ Record rebalancing_group_record(const ClassicGroup& group, int32_t generation) {
   wire::GroupMetadataValue value = group_value(group, group.assignments());
   value.generation = generation;
   value.leader.reset();
+  // A coordinator that takes the group for a stable one would send such a member an assignment of no bytes.
+  std::erase_if(value.members, [](const auto& member) { return member.assignment.empty(); });
+  if (value.members.empty()) value.protocol.reset();
   return {group_key(group.id()), with_number(group_metadata_version, value, group_metadata_version)};
 }
 

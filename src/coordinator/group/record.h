@@ -51,7 +51,7 @@ Record offset_tombstone(const OffsetKey& key);
 // `assignments` by member id; a member without one gets empty bytes.
 Record group_metadata_record(const ClassicGroup& group, const std::map<std::string, Bytes>& assignments);
 // A group whose members have to join again, with their last assignments. The record names no leader to say so.
-// Apache Kafka loads it as a stable group of that generation.
+// Apache Kafka loads it as a stable group of that generation, so it omits the members that have no assignment yet.
 Record rebalancing_group_record(const ClassicGroup& group, int32_t generation);
 // A group that exists but has not completed a rebalance.
 Record empty_group_metadata_record(const ClassicGroup& group);

@@ -37,6 +37,16 @@ TEST(StaticMember, AnIdFromARebalanceIsToldOnlyWhenTheNextCoordinatorWillKnowIt)
   EXPECT_EQ(next.heartbeat("g", s.member, 1, "inst"), ErrorCode::FENCED_INSTANCE_ID);
 }
 
+TEST(StaticMember, TheRecordOfARebalanceHasNoMemberWithoutAnAssignment) {
+  Static s;
+  const Token added = s.h.send(s.h.join_request("g", "", "other"), 9);
+  s.h.send(s.h.join_request("g", s.member, "inst"), 9);
+  Harness next;
+  s.h.reload_into(next);
+  EXPECT_EQ(next.heartbeat("g", s.h.reply<JoinResponse>(added).member_id, 2, "other"), ErrorCode::UNKNOWN_MEMBER_ID);
+  EXPECT_EQ(next.heartbeat("g", s.member, 1, "inst"), ErrorCode::REBALANCE_IN_PROGRESS);
+}
+
 TEST(StaticMember, RestartTakesItsPlaceWithoutARebalance) {
   Static s;
   const auto again = s.h.reply<JoinResponse>(s.h.send(s.h.join_request("g", "", "inst"), 9));

@@ -21,6 +21,8 @@ inline constexpr uint32_t directory_loads_tag = 17236;
 // In DescribeLogDirsRequest it asks for the details, and holds the path whose folders are wanted, or no bytes.
 // In the response, each online directory has it.
 inline constexpr uint32_t directory_details_tag = 17237;
+// In a directory of DescribeLogDirsResponse whose disk is too slow for its load. It holds the mean time as a text.
+inline constexpr uint32_t slow_syncs_tag = 17242;
 
 struct DirectoryLoad {
   bool accepts_replicas = true;

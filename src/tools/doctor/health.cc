@@ -58,6 +58,17 @@ void report_blocked_uploads(const Observation& observation, Report& report) {
   }
 }
 
+void report_slow_syncs(const Observation& observation, Report& report) {
+  for (const auto& [directory, mean] : observation.slow_syncs) {
+    report.warning("slow-syncs",
+                   fmt::format("The disk of {} on broker {} is too slow for its load. Its recent syncs took {} on "
+                               "average, and each committed record waits for them",
+                               directory.second, directory.first, mean),
+                   "Use a faster disk or larger batches, or move partitions away. See "
+                   "doc/operations/runbooks/slow-syncs.md");
+  }
+}
+
 struct Examination {
   Observation observation;
   diagnosis::Diagnosis diagnosis;
@@ -105,6 +116,7 @@ void check_health(client::admin::Admin& admin, const UnreachableBrokers& unreach
   if (!examined) return report_incomplete("The topics", examined.error(), admin, report);
   for (const diagnosis::Finding& finding : examined->diagnosis.findings) report_finding(finding, report);
   report_blocked_uploads(examined->observation, report);
+  report_slow_syncs(examined->observation, report);
   for (const auto& [what, error] : examined->observation.gaps) report_incomplete(what, error, admin, report);
 }
 
@@ -119,6 +131,7 @@ void check_health_through_node(const Subject& subject, Report& report) {
   const auto examined = examine_health(admin, subject.unreachable_brokers, subject.lacks_quorum_leader);
   if (!examined) return;
   report_blocked_uploads(examined->observation, report);
+  report_slow_syncs(examined->observation, report);
   for (const diagnosis::Finding& finding : examined->diagnosis.findings) {
     // check_capacity() and check_brokers() report these.
     const bool is_own_disk =

@@ -12,6 +12,7 @@
 #include "common/base/parse_number.h"
 #include "common/config/addresses.h"
 #include "metadata/balance/planner.h"
+#include "protocol/wire/directory_reports.h"
 #include "protocol/wire/messages/describe_cluster_request.h"
 #include "protocol/wire/messages/describe_cluster_response.h"
 #include "protocol/wire/messages/describe_log_dirs_request.h"
@@ -80,7 +81,7 @@ class Observer {
       cluster_.listener = "like that at " + address_text(first.host, first.port);
     }
     read_troubled_topics();
-    return Observation{std::move(cluster_), std::move(gaps_), std::move(blocked_uploads_)};
+    return Observation{std::move(cluster_), std::move(gaps_), std::move(blocked_uploads_), std::move(slow_syncs_)};
   }
 
  private:
@@ -171,6 +172,8 @@ class Observer {
             blocked_uploads_[{id, reason}].push_back(TopicPartition{topic.name, listed.partition_index}.text());
         }
       }
+      if (auto mean = wire::find_obstacle(directory.unknown_tagged_fields, wire::slow_syncs_tag); !mean.empty())
+        slow_syncs_[{id, directory.log_dir}] = std::move(mean);
       broker.directories.push_back({directory.log_dir, is_online, directory.total_bytes, directory.usable_bytes});
     }
     broker.is_cordoned = online > 0 && cordoned == online;
@@ -256,6 +259,7 @@ class Observer {
   diagnosis::Cluster cluster_;
   std::vector<std::pair<std::string, Error>> gaps_;
   decltype(Observation::blocked_uploads) blocked_uploads_;
+  decltype(Observation::slow_syncs) slow_syncs_;
 };
 
 }  // namespace

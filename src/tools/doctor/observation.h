@@ -21,6 +21,8 @@ struct Observation {
   std::vector<std::pair<std::string, Error>> gaps;  // what could not be read, and why
   // The tiered replicas that cannot upload, by their broker and its reason.
   std::map<std::pair<NodeId, std::string>, std::vector<std::string>> blocked_uploads;
+  // The mean time of a sync in each log directory that is too slow, by its broker and its path.
+  std::map<std::pair<NodeId, std::string>, std::string> slow_syncs;
 };
 
 // `unreachable` has the brokers that did not respond to an earlier request. They are not asked again.

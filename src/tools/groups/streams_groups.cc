@@ -69,12 +69,12 @@ Names doomed_topics(Invocation& run, const StreamsGroup& group) {
   return hash_order(names);
 }
 
-// Says so, if the id is that of a consumer group. An id without a group is that of an application before its first
-// start.
+// Says so, if the id is that of a consumer group. An application before its first start has no group, or only the
+// offsets of an earlier reset.
 Result<bool> refuse_consumer_group(Invocation& run, const std::string& id) {
   const auto group = describe_consumer_group(run.admin(), id);
   if (!group && group.error().code != ErrorCode::GROUP_ID_NOT_FOUND) return unexpected(group.error());
-  if (!group || group->state == "Dead") return false;
+  if (!group || group->state == "Dead" || group->has_only_offsets) return false;
   print_error(run, fmt::format("Group '{}' is not a streams group. Use kafka-consumer-groups.sh or "
                                "kafka-streams-application-reset.sh to reset its offsets.",
                                id));

@@ -74,6 +74,15 @@ tests:
       - {series: 'castellan_event_loop_stalls_total{instance="steady"}', values: 50x60}
       - {series: 'castellan_event_loop_longest_turn_seconds{instance="long"}', values: 0x55 4 0x4}
       - {series: 'castellan_event_loop_stalls_total{instance="often"}', values: 0+2x60}
+      - {series: 'castellan_journal_write_seconds_count{instance="steady"}', values: 0+600x60}
+      - {series: 'castellan_journal_write_seconds_sum{instance="steady"}', values: 0+50x60}
+      - {series: 'castellan_journal_fill_ratio{instance="steady"}', values: 0.3x50 1x9}
+      - {series: 'castellan_journal_damaged_total{instance="steady"}', values: 1x60}
+      - {series: 'castellan_journal_write_seconds_count{instance="slow"}', values: 0+300x60}
+      - {series: 'castellan_journal_write_seconds_sum{instance="slow"}', values: 0+50x60}
+      - {series: 'castellan_journal_fill_ratio{instance="full"}', values: 1x60}
+      - {series: 'castellan_uptime_seconds{instance="crashed"}', values: 0+30x60}
+      - {series: 'castellan_journal_damaged_total{instance="crashed"}', values: 1x60}
       - {series: 'kafka_consumergroup_lag_sum{consumergroup="steady"}', values: 5000x60}
       - {series: 'kafka_consumergroup_lag_sum{consumergroup="catching up"}', values: 90000-100x60}
       - {series: 'kafka_consumergroup_lag_sum{consumergroup="behind"}', values: 0+100x60}
@@ -88,6 +97,9 @@ tests:
           - {labels: '{alertname="CastellanEventLoopStalled",instance="long"}', value: 1}
           - {labels: '{alertname="CastellanEventLoopStalled",instance="often"}', value: 1}
           - {labels: '{alertname="CastellanConsumerLagGrowing",consumergroup="behind"}', value: 1}
+          - {labels: '{alertname="CastellanSlowSyncs",instance="slow"}', value: 1}
+          - {labels: '{alertname="CastellanSlowSyncs",instance="full"}', value: 1}
+          - {labels: '{alertname="CastellanJournalDamaged",instance="crashed"}', value: 1}
   # A short deviation raises no alert. The instance "new" has counted an event before its first scrape.
   - interval: 1m
     input_series:

@@ -413,7 +413,13 @@ class FixedSinceKafka440(unittest.TestCase):
         reset = "--reset-offsets --to-earliest --execute"
         self.assertIn("is a streams group", self.tool(f"consumer-groups {reset} --group stopped --topic t"))
         self.assertEqual(self.offsets_of_stopped(), {0: 4, 1: 2})
-        self.assertIn("not a streams group", self.tool(f"streams-groups {reset} --group resting --input-topic t", 1))
+        self.assertIn("not a streams group", self.tool(f"streams-groups {reset} --group classic --input-topic t", 1))
+
+    def test_a_streams_application_can_be_reset_twice_before_its_first_start(self):
+        self.addCleanup(self.tool, "consumer-groups --delete --group not-started")
+        reset = "streams-groups --reset-offsets --execute --export --group not-started --input-topic t:0 --to-offset"
+        for offset in 2, 1:
+            self.assertIn(f"t,0,{offset}", self.tool(f"{reset} {offset}"))
 
     def test_a_streams_group_is_reset_for_the_inputs_of_its_topology_also_without_a_commit(self):
         reset = "streams-groups --reset-offsets --to-latest --dry-run --export"

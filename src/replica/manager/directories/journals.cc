@@ -82,8 +82,10 @@ log::Journal::Listener Journals::listener_for(OpenJournal& open) {
   using Receipts = std::vector<log::JournalReceipt>;
   return {.on_written =
               [this, &open, &seconds, &written, measure_fill](Receipts receipts, uint64_t bytes, Duration took) {
-                context_.loop.post(
-                    [this, &open, receipts = std::move(receipts)] { on_written(open.directory->path, receipts); });
+                context_.loop.post([this, &open, receipts = std::move(receipts), took] {
+                  open.directory->sync_times.add(context_.clock.monotonic(), took);
+                  on_written(open.directory->path, receipts);
+                });
                 seconds.observe(std::chrono::duration<double>(took).count());
                 written.add(bytes);
                 measure_fill();

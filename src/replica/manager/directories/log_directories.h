@@ -15,6 +15,7 @@
 
 #include "common/base/ids.h"
 #include "log/directory/directory.h"
+#include "replica/manager/directories/sync_times.h"
 
 namespace castellan::io {
 class FileSystemSync;
@@ -34,6 +35,7 @@ class LogDirectories {
     std::shared_ptr<io::FileSystemSync> file_system;  // there with `state`
     std::string offline_reason;
     size_t partitions = 0;
+    SyncTimes sync_times;
     MonotonicTime full_until{INT64_MIN};  // shortly after the last write that found no space
 
     bool online() const { return state != nullptr; }
