@@ -54,18 +54,29 @@ Result<Names> named_topics(const Invocation& run, const Topics& all, const Names
 
 }  // namespace
 
-Result<Names> chosen_topics(const Invocation& run, const Topics& all, const Uuid& id) {
+Result<Names> chosen_topics(Invocation& run, const Topics& all, const Uuid& id) {
   if (run.has("name")) return named_topics(run, all, run.given.values("name"));
   std::string pattern = run.has("topic") && id.is_zero() ? run.value("topic") : ".*";
-  if (has_own_name() && run.given.count({"list", "describe"}) == 0) {
+  const bool changes_topics = run.given.count({"list", "describe"}) == 0;
+  const Names alternatives = alternatives_of(pattern);
+  if (has_own_name() && changes_topics) {
     if (has_only_name_characters(pattern) || pattern.empty()) return named_topics(run, all, {pattern});
     pattern = with_literal_names(pattern);
   }
   TRY(const auto filter, TopicFilter::parse(pattern));
   Names names;
+  Names skipped;
   for (const auto& [name, topic] : all.by_name) {
     if (topic.internal && run.has("exclude-internal")) continue;
-    if (id.is_zero() ? filter.matches(name) : topic.id == id) names.push_back(name);
+    if (id.is_zero() ? !filter.matches(name) : topic.id != id) continue;
+    const bool is_internal = topic.internal || name == "__remote_log_metadata";
+    (changes_topics && is_internal && !contains(alternatives, name) ? skipped : names).push_back(name);
+  }
+  if (!skipped.empty()) {
+    const std::string reason =
+        fmt::format("A pattern selects no internal topic. To change {}, give its name.", joined(skipped, " or "));
+    if (names.empty() && !run.has("if-exists")) return mistake("{}", reason);
+    run.warn("{}\n", reason);
   }
   if (!names.empty() || run.has("list") || run.has("if-exists")) return names;
   if (!id.is_zero()) return mistake("TopicId '{}' does not exist as expected", id.text());

@@ -14,6 +14,7 @@ namespace castellan::cli::admin {
 //
 // --topic is a regular expression, so in Apache Kafka's tool orders.v1 also selects orders-v1. Under the tool's own
 // name, an action that changes topics takes a valid topic name as that name alone, whether or not the topic exists.
-Result<Names> chosen_topics(const Invocation& run, const Topics& all, const Uuid& id);
+// Under any name, such an action selects an internal topic only by its literal name.
+Result<Names> chosen_topics(Invocation& run, const Topics& all, const Uuid& id);
 
 }  // namespace castellan::cli::admin

@@ -428,6 +428,12 @@ class FixedSinceKafka440(unittest.TestCase):
             self.assertEqual([row.rpartition(",")[0] for row in sorted(rows)], ["t,0", "t,1", "t,2"])
         self.assertIn("not part of the group", self.tool(f"{reset} --group stopped --input-topic paid", 1))
 
+    def test_a_pattern_deletes_no_internal_topic(self):
+        self.assertIn("selects no internal topic", self.tool("topics --delete --topic .*offsets.*", 1))
+        self.tool("topics --create --topic my-offsets")
+        self.tool("topics --delete --topic .*offsets.*")
+        self.assertEqual(self.tool("topics --list --topic .*offsets.*").split(), ["__consumer_offsets"])
+
     def test_a_failed_deletion_of_records_is_a_failure(self):
         (folder / "far.json").write_text('{"partitions": [{"topic": "t", "partition": 0, "offset": 999}]}')
         self.assertIn("OffsetOutOfRange", self.tool("delete-records --offset-json-file far.json", 1))
