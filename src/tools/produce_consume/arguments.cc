@@ -10,6 +10,7 @@
 #include "common/base/parse_number.h"
 #include "tools/admin_connection.h"
 #include "tools/groups/reset_inputs.h"
+#include "tools/produce_consume/client_keys.h"
 #include "tools/usage/quantities.h"
 
 namespace castellan::cli::records {
@@ -36,6 +37,7 @@ Result<ConfigMap> client_properties(const Parsed& parsed, ConfigMap defaults,
   for (const std::string& pair : parsed.values("--command-property")) {
     const size_t equals = pair.find('=');
     if (equals == std::string::npos) return mistake("--command-property takes KEY=VALUE");
+    TRY_VOID(check_client_key(std::string_view(pair).substr(0, equals)));
     properties[pair.substr(0, equals)] = pair.substr(equals + 1);
   }
   if (const auto servers = parsed.value("--bootstrap-server")) properties["bootstrap.servers"] = *servers;

@@ -31,7 +31,9 @@ const CommandLine& produce_line() {
             value_option("--partition", "-p", "Writes to this partition. Default: the key selects it, as in Java.",
                          Option::Type::int32),
             flag_option("--empty-as-null", "-Z", "Sends an empty key or value as null. A null value is a tombstone."),
-            value_option("--delimiter", "-D", "The text between records, such as \\0. Default: \\n."),
+            value_option("--delimiter", "-D",
+                         "The text between records, such as \\0. Default: the lines of a text. With \\n, a carriage "
+                         "return and a byte order mark stay."),
             flag_option("--whole-input", "", "Sends the whole input as one record."),
             flag_option("--json", "",
                         "Reads one JSON object per line, as consume --json prints it. Keeps the key, value, headers, "
@@ -81,6 +83,7 @@ class InputProducer {
                 Environment& environment)
       : topic_(parsed.positionals.front()),
         is_json_(parsed.has("--json")),
+        is_text_(!parsed.has("--whole-input") && !parsed.has("--delimiter")),
         delimiter_(parsed.has("--whole-input") ? "" : unescaped(parsed.value("--delimiter").value_or("\n"))),
         parser_(std::move(parser)),
         lookup_(std::in_place, std::move(lookup_settings), environment),
@@ -125,7 +128,20 @@ class InputProducer {
 
   bool must_stop() const { return interrupted() || report_.must_stop(); }
 
+  // Removes what an editor on Windows adds to a line.
+  Result<std::string_view> plain_line(std::string_view text) const {
+    constexpr std::string_view utf8_mark = "\xEF\xBB\xBF";
+    if (line_ == 1 && (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")))
+      return mistake("the input is UTF-16. Save it as UTF-8, or keep its bytes with -D '\\n'");
+    if (line_ == 1 && text.starts_with(utf8_mark)) text.remove_prefix(utf8_mark.size());
+    if (text.ends_with('\r')) text.remove_suffix(1);
+    return text;
+  }
+
   Result<void> send(std::string_view text, int64_t now) {
+    if (is_text_) {
+      TRY(text, plain_line(text));
+    }
     if (is_json_ && trimmed(text, " \t\r").empty()) return {};
     TRY(const AddressedRecord addressed, parser_.parse(text, now));
     // The producer would wait a minute for a missing topic. Input without a valid record creates none.
@@ -141,6 +157,7 @@ class InputProducer {
 
   const std::string topic_;
   const bool is_json_;
+  const bool is_text_;
   const std::string delimiter_;
   RecordParser parser_;
   std::optional<TopicLookup> lookup_;  // until the topic is known

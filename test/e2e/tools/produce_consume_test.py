@@ -132,6 +132,8 @@ class Consume(ToolCase):
             ("t --group g --last 1", "--group cannot be used with --last"),
             ("t --folow", "Did you mean '--follow'?"),
             ("t -X colour", "KEY=VALUE"),
+            ("t -X securty.protocol=SSL", "Did you mean 'security.protocol'"),
+            ("t -X sasl.username=billing", "sasl.jaas.config"),
             ("t --timeout 0", "must be positive"),
             ("a/b", "Invalid topics"),
         ):
@@ -226,18 +228,24 @@ class Produce(ToolCase):
         return [record[1:] for record in stored(self.node, topic, partition)]
 
     def test_lines_keep_their_bytes_and_a_new_topic_is_reported(self):
-        done = self.tool("produce fresh", b"a\r\n\n\xff\x00z")
+        done = self.tool(r"produce fresh -D '\n'", b"a\r\n\n\xff\x00z")
         self.assertEqual(done.stderr, b"Created topic fresh with 1 partition.\nProduced 3 records to fresh.\n")
         self.assertEqual([value for _, value, _ in self.contents("fresh")], [b"a\r", b"", b"\xff\x00z"])
         self.assertAlmostEqual(stored(self.node, "fresh")[0][0] / 1000, time.time(), delta=600)
         self.tool("produce unused")
         self.assertEqual(self.printed("topics list --topic unused"), "\n")
 
+    def test_utf_16_is_refused_by_name(self):
+        done = self.tool("produce wide", "a\r\nb\r\n".encode("utf-16"), code=1)
+        self.assertIn(b"the input is UTF-16", done.stderr)
+        self.assertEqual(self.printed("topics list --topic wide"), "\n")
+
     def test_the_options_shape_the_records(self):
         cases = (
             ("-k k -H a=1 -H a=x=y", b"v", [(b"k", b"v", [(b"a", b"1"), (b"a", b"x=y")])]),
             ("-K ::", b"a::b::c\n::", [(b"a", b"b::c", []), (b"", b"", [])]),
             ("-K : -Z", b"a:\n:b", [(b"a", None, []), (None, b"b", [])]),
+            ("-K , -Z", b"\xef\xbb\xbfa,\r\nb,c\r\n", [(b"a", None, []), (b"b", b"c", [])]),
             (r"-D '\0'", b"a\nb\0c\0", [(None, b"a\nb", []), (None, b"c", [])]),
             ("--whole-input", b"a\n" * 50_000, [(None, b"a\n" * 50_000, [])]),
             ("--json -H a=b", b'\n{"value":"\\u00fc"}\r\n', [(None, b"\xc3\xbc", [(b"a", b"b")])]),
