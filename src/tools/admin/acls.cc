@@ -5,6 +5,7 @@
 
 #include <cstdio>
 
+#include "metadata/authorizer/unmatchable.h"
 #include "protocol/wire/messages/create_acls_request.h"
 #include "protocol/wire/messages/create_acls_response.h"
 #include "protocol/wire/messages/delete_acls_request.h"
@@ -148,9 +149,22 @@ Result<void> list_acls(Invocation& run, Acls filters) {
   return {};
 }
 
+Result<void> refuse_useless_denials(const Acls& acls) {
+  for (const auto& [resource, rules] : acls) {
+    for (const AclRule& rule : rules) {
+      const auto reason =
+          security::why_deny_never_matches({resource.type, resource.name.value_or(""), resource.pattern, rule.principal,
+                                            rule.host, rule.operation, rule.permission});
+      if (reason) return mistake("This ACL would deny nothing: {}. --force adds it anyway.", *reason);
+    }
+  }
+  return {};
+}
+
 Result<void> act_on_acls(Invocation& run) {
   TRY(const Acls acls, acls_of(run));
   if (run.has("list")) return list_acls(run, acls);
+  if (run.has("add") && has_own_name() && !run.has("force")) TRY_VOID(refuse_useless_denials(acls));
   for (const auto& [resource, rules] : acls) TRY_VOID((run.has("add") ? add_acls : remove_acls)(run, resource, rules));
   return {};
 }
@@ -169,7 +183,8 @@ AdminTool acls_tool() {
       {.name = "remove",
        .help = "Removes the matching ACLs. Without a principal, removes all ACLs of the resources.",
        .is_action = true},
-      {.name = "force", .help = "Removes ACLs without asking for confirmation."},
+      {.name = "force",
+       .help = "Removes ACLs without asking for confirmation. Adds a denial that no request can match."},
       {.name = "topic",
        .value = "name",
        .repeated = true,

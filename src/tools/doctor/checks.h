@@ -88,6 +88,8 @@ void check_strays(const Subject& subject, Report& report);
 void apply_dynamic_listeners(Subject& subject, Report& report);
 void check_listeners(Subject& subject, Report& report);
 void check_security(Subject& subject, Report& report);
+void check_acl(const image::AclEntry& acl, Report& report);
+void check_cluster_acls(client::admin::Admin& admin, Report& report);
 void check_quorum_settings(const Subject& subject, Report& report);
 void check_quorum(Subject& subject, Report& report);
 // Compares the node's committed metadata with the log of `leader`, which has described its quorum.

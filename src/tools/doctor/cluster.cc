@@ -279,6 +279,7 @@ void check_cluster(const client::ClusterOptions& options, Report& report) {
   if (!options.controllers) {
     check_health(admin, notes.unreachable, lacks_quorum_leader, report);
     check_topics(admin, nodes->size(), notes, report);
+    if (notes.unreachable.empty()) check_cluster_acls(admin, report);
   }
   check_throttles(admin, notes, report);
   if (quorum && !lacks_quorum_leader) check_voters(*quorum, report);

@@ -72,6 +72,9 @@ void examine_node(const Parsed& parsed, const std::optional<client::ClusterOptio
   apply_dynamic_listeners(subject, report);
   if (!subject.offline) check_listeners(subject, report);
   check_security(subject, report);
+  if (!cluster || cluster->controllers) {
+    for (const auto& [id, acl] : subject.stored.image.acls) check_acl(acl, report);
+  }
   check_quorum_settings(subject, report);
   if (!subject.offline) {
     check_quorum(subject, report);

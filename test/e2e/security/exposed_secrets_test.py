@@ -4,11 +4,13 @@
 
 import os
 import stat
+import subprocess
 import unittest
 
 from lib import secure
 from lib.doctor import doctor
 from lib.logins import LoginNode
+from lib.paths import castellan_binary
 
 
 class ExposedSecrets(unittest.TestCase):
@@ -36,6 +38,24 @@ class ExposedSecrets(unittest.TestCase):
         self.assertEqual(exposed(), [str(self.node.folder / "server.properties"), str(self.metadata)])
         (self.node.folder / "server.properties").chmod(0o640)
         self.assertEqual(exposed(), [str(self.metadata)])
+
+    def test_a_denial_that_cannot_match_is_refused_and_reported(self):
+        def acls(line):
+            words = [castellan_binary(), "acls", *line.split(), "--bootstrap-server", self.node.bootstrap]
+            return subprocess.run(words, capture_output=True, text=True, timeout=60, check=False)
+
+        for denial, advice in (
+            ("user:billing --topic orders", "Write User:billing"),
+            ("User:billing --topic ord*", "--topic ord --resource-pattern-type prefixed"),
+            ("User:billing --topic orders --deny-host localhost", "Write its IP address"),
+        ):
+            with self.subTest(denial):
+                self.assertIn(advice, acls(f"add --deny-principal {denial}").stderr)
+                self.assertNotIn("billing", acls("list").stdout)
+                self.assertEqual(acls(f"add --force --deny-principal {denial}").returncode, 0)
+                self.assertIn(advice, doctor("--bootstrap-server", self.node.bootstrap).stdout)
+                self.assertIn(advice, doctor("--offline", self.node.write_properties()).stdout)
+                self.assertEqual(acls(f"remove --force --deny-principal {denial}").returncode, 0)
 
     def test_the_doctor_is_incomplete_without_describe_on_a_topic(self):
         def report():
