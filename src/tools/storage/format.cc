@@ -15,6 +15,7 @@
 #include "protocol/wire/messages/user_scram_credential_record.h"
 #include "protocol/wire/messages/voters_record.h"
 #include "protocol/wire/record_frame.h"
+#include "server/node/lost_identity.h"
 
 namespace castellan::cli {
 namespace {
@@ -69,6 +70,11 @@ Result<Survey> survey(const FormatRequest& request, Environment& environment) {
       if (!first) return fail(ErrorCode::INVALID_CONFIG, "Duplicate directory ID {} found. It was the ID of {}, but also of {}", *id, owner->second, directory);
     }
     found.formatted.push_back(directory);
+  }
+  for (const std::string& directory : found.empty) {
+    const std::string told = node::way_back(environment.files, {.directory = directory, .metadata_directory = request.metadata_directory,
+                                                                .node = request.node_id, .cluster_id = request.cluster_id, .others_have = owners});
+    if (!told.empty()) return fail(ErrorCode::INVALID_CONFIG, "{}", told);
   }
   if (!request.ignore_formatted && !found.formatted.empty()) {
     return fail(ErrorCode::INVALID_CONFIG, "Log directory {} is already formatted. Use --ignore-formatted to ignore this directory and format the others.",
