@@ -81,6 +81,8 @@ Acceptor plain_acceptor(const LoginModule& module);
 Initiator plain_initiator(const LoginModule& module);
 Acceptor scram_acceptor(security::ScramMechanism mechanism, Users users);
 Initiator scram_initiator(security::ScramMechanism mechanism, const LoginModule& module);
+// Returns whether a listener validates signatures. It fails if its settings choose neither kind of token.
+Result<bool> takes_signed_tokens(const config::SecuritySettings& settings, const LoginModule& module);
 Result<Acceptor> oauth_acceptor(const Setup& setup);
 Result<Initiator> oauth_initiator(const Setup& setup);
 Result<Acceptor> kerberos_acceptor(const Setup& setup);

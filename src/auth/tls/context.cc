@@ -187,8 +187,7 @@ Result<void> make_native(Context& context, const SecuritySettings& settings, Use
     X509_STORE_add_cert(SSL_CTX_get_cert_store(native), one.get());
     if (context.trusted.size() <= max_named_authorities) SSL_CTX_add_client_CA(native, one.get());
   }
-  if (context.trusted.empty() && (use.connects || context.client_auth != Context::ClientAuth::none))
-    trust_this_machine(native);
+  if (context.trusted.empty() && use.connects) trust_this_machine(native);
   ERR_clear_error();
   return {};
 }
@@ -234,6 +233,12 @@ Result<ContextPtr> Context::load(const SecuritySettings& settings, Use use) {
     context->client_auth = wish == "required"    ? ClientAuth::required
                            : wish == "requested" ? ClientAuth::requested
                                                  : ClientAuth::none;
+    if (context->client_auth != ClientAuth::none && context->trusted.empty()) {
+      return settings.refuse("ssl.truststore.location",
+                             fmt::format("it is not set, so ssl.client.auth={} would admit the certificates of every "
+                                         "public authority. Set it to a store with the clients' CA",
+                                         wish));
+    }
   }
   if (use.accepts && !use.under_sasl) {
     auto rules = PrincipalRules::parse(settings.text("ssl.principal.mapping.rules"));

@@ -159,16 +159,15 @@ class ListenerSetup {
                 name);
   }
 
-  // That image's default account holds only where the JAAS configuration is not given in another way.
+  // That image's default user holds only where the JAAS configuration is not given in another way.
   Result<std::vector<Account>> accounts(std::string_view of_users, std::string_view of_passwords,
                                         std::string_view default_user) {
     if (has_own_jaas_ && variable(of_users).empty() && variable(of_passwords).empty()) return {};
     if (variable(of_passwords).empty()) {
-      const std::string warning = fmt::format(
-          "{} is not set, so the password is the well-known default of bitnami/kafka. Set it", of_passwords);
-      if (!std::ranges::contains(plan_.warnings, warning)) plan_.warnings.push_back(warning);
+      return fail(ErrorCode::INVALID_CONFIG,
+                  "{} is not set, and everybody knows the default password of bitnami/kafka. Set it", of_passwords);
     }
-    const std::string user = variable(of_users, default_user), password = variable(of_passwords, "bitnami");
+    const std::string user = variable(of_users, default_user), password = variable(of_passwords);
     if (!of_users.ends_with('S')) return std::vector<Account>{{user, password}};
     const auto users = list_items(user), passwords = list_items(password);
     if (users.size() != passwords.size())

@@ -107,6 +107,16 @@ void check_socket_buffers(const Subject& subject, Report& report) {
   check("socket.receive.buffer.bytes");
 }
 
+void check_published_password(const Subject& subject, Report& report) {
+  for (const auto& [key, value] : subject.config.given) {
+    if (!key.ends_with("sasl.jaas.config") || !value.contains("=\"bitnami\"")) continue;
+    return report.warning(
+        "default-password", fmt::format("{} has the published password of bitnami/kafka", key),
+        "Choose another. The image starts only if KAFKA_CLIENT_PASSWORDS, KAFKA_INTER_BROKER_PASSWORD "
+        "and KAFKA_CONTROLLER_PASSWORD are set for the listeners that use them");
+  }
+}
+
 void check_broker_limits(const Subject& subject, Report& report) {
   if (!subject.config.is_broker) return;
   const image::Configs& stored = subject.stored.image.configs;
@@ -143,6 +153,7 @@ void check_pitfalls(const Subject& subject, Report& report) {
   }
   check_super_users(subject, report);
   check_record_view(subject, report);
+  check_published_password(subject, report);
   check_socket_buffers(subject, report);
   check_broker_limits(subject, report);
   for (const std::string& directory : subject.config.all_directories()) {

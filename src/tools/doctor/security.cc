@@ -208,11 +208,27 @@ class ListenerChecks {
     }
   }
 
+  // A missing login module is left to offer_of().
+  Result<void> check_token_kind(const config::SecuritySettings& settings) {
+    const auto module = sasl::login_module(settings, "OAUTHBEARER");
+    if (!module || module->name.empty()) return {};
+    TRY(const bool is_signed, sasl::takes_signed_tokens(settings, *module));
+    constexpr config::TextKey handler = "sasl.server.callback.handler.class";
+    if (!is_signed || !settings.text(handler).empty()) return {};
+    report_.warning("sasl",
+                    fmt::format("Listener {}: this release accepts only signed tokens, but Apache Kafka and Castellan "
+                                "1.2 accept only unsigned ones with these settings",
+                                name_),
+                    fmt::format("Give all clients and nodes signed tokens, and set {} to "
+                                "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler",
+                                settings.own_name(handler)));
+    return {};
+  }
+
   bool load_sasl(const config::SecuritySettings& settings) {
     const auto enabled = settings.list("sasl.enabled.mechanisms");
     // Setting these two up can contact an identity provider or a KDC.
     const auto needs_server = [](std::string_view name) { return name == "OAUTHBEARER" || name == "GSSAPI"; };
-    if (subject_.offline && std::ranges::any_of(enabled, needs_server)) return false;
     const auto refuse = [this](std::string_view problem) {
       report_.error(
           "sasl", fmt::format("Listener {}: {}", name_, problem),
@@ -222,6 +238,11 @@ class ListenerChecks {
               words::lower_case(name_)));
       return false;
     };
+    if (accepts_ && std::ranges::contains(enabled, "OAUTHBEARER")) {
+      if (const auto chosen = check_token_kind(settings.of_mechanism("OAUTHBEARER")); !chosen)
+        return refuse(chosen.error().message);
+    }
+    if (subject_.offline && std::ranges::any_of(enabled, needs_server)) return false;
     const io::Clock& clock = subject_.environment.clock;
     if (accepts_) {
       if (const auto offer = sasl::offer_of(settings, {}, clock); !offer) return refuse(offer.error().message);

@@ -22,8 +22,11 @@ BITNAMI = {
     "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS": "1@kafka:9093",
     "KAFKA_CFG_INTER_BROKER_LISTENER_NAME": "CLIENT",
     "KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL": "PLAIN",
+    "KAFKA_CLIENT_PASSWORDS": "of-client",
+    "KAFKA_INTER_BROKER_PASSWORD": "of-broker",
     "CLUSTER_ID": CLUSTER_ID,
 }
+NO_PASSWORDS = {key: value for key, value in BITNAMI.items() if "PASSWORD" not in key}
 DYNAMIC_BITNAMI = {
     "KAFKA_CFG_NODE_ID": "1",
     "KAFKA_CFG_PROCESS_ROLES": "controller,broker",
@@ -223,16 +226,17 @@ class Setup(unittest.TestCase):
         self.assertEqual(directory(KAFKA_NODE_ID="1"), "/tmp/kafka-logs")
         self.assertIn("has data too", self.run_tool("configure", KAFKA_NODE_ID="1").stderr)
 
-    def test_bitnamis_accounts_come_from_variables_files_or_its_defaults(self):
+    def test_bitnamis_accounts_come_from_variables_or_files_and_need_passwords(self):
         self.put("passwords", 'one;t"wo\n')
         given = {"KAFKA_CLIENT_USERS": "a,b", "KAFKA_CLIENT_PASSWORDS_FILE": "passwords"}
         given |= {"KAFKA_INTER_BROKER_USER": "node", "KAFKA_INTER_BROKER_PASSWORD": "three"}
-        settings = self.settings(**BITNAMI, **given)
+        settings = self.settings(**NO_PASSWORDS, **given)
         self.assertRegex(settings[PLAIN_LINE].replace("\\", ""), 'user_a="one" user_b="t"wo" user_node="three";$')
         self.assertEqual((settings["offsets.topic.replication.factor"], settings.get("client.users")), ("1", None))
-        self.assertIn("bitnami", self.settings(**BITNAMI)[PLAIN_LINE])
-        self.assertIn("KAFKA_CLIENT_PASSWORDS is not set", self.run_tool("configure", **BITNAMI).stderr)
-        self.assertNotIn(PLAIN_LINE, self.settings(**BITNAMI, KAFKA_OPTS="-Djava.security.auth.login.config=/mine"))
+        self.assertIn('user_user="of-broker"', self.settings(**BITNAMI)[PLAIN_LINE])
+        self.assertIn("KAFKA_CLIENT_PASSWORDS is not set", self.refusal(**NO_PASSWORDS))
+        own_jaas = {"KAFKA_OPTS": "-Djava.security.auth.login.config=/mine"}
+        self.assertNotIn(PLAIN_LINE, self.settings(**NO_PASSWORDS, **own_jaas))
 
     def test_a_stray_variable_of_bitnami_is_a_setting_and_brings_no_account(self):
         apache = {name.replace("_CFG", ""): value for name, value in BITNAMI.items()}

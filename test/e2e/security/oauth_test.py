@@ -76,8 +76,12 @@ class OAuthTest(SecuredNodeTest):
         filed.write_text(json.dumps({"keys": cls.keys}))
         cls.options = f"{allowed}.urls={cls.url}/keys,{cls.url}/token,file:{filed} {allowed}.files={cls.alice.key}"
         cls.module = f'{OAUTH} ssl.truststore.location="{cls.ca.crt}";'
-        unsigned = {"sasl.enabled.mechanisms": "OAUTHBEARER", "oauthbearer.sasl.jaas.config": cls.module}
+        unsigned = {
+            "sasl.enabled.mechanisms": "OAUTHBEARER",
+            "oauthbearer.sasl.jaas.config": f"{OAUTH} unsecuredValidatorPrincipalClaimName=sub;",
+        }
         cls.signed = unsigned | {
+            "oauthbearer.sasl.jaas.config": cls.module,
             "oauthbearer.sasl.server.callback.handler.class": f"{PACKAGE}.OAuthBearerValidatorCallbackHandler",
             "oauthbearer.sasl.oauthbearer.jwks.endpoint.url": f"{cls.url}/keys",
             "sasl.oauthbearer.expected.audience": "other,kafka",

@@ -21,7 +21,8 @@ from lib.secured_node import SecuredNodeTest
 ALICE = ("PLAIN", "alice", PASSWORD)
 JAAS = f"""\ufeff/* as people keep it */\r
 KafkaServer {{ {SCRAM}; // with a comment\r
-  {PLAIN} user_alice="{PASSWORD}" user_b.o-b='a\\"\\101;' user_carol="${{of.carol}}"; {OAUTH}; }};
+  {PLAIN} user_alice="{PASSWORD}" user_b.o-b='a\\"\\101;' user_carol="${{of.carol}}";
+  {OAUTH} unsecuredLoginStringClaim_sub=node; }};
 again.KafkaServer {{ {PLAIN} user_alice="{PASSWORD}" user_dave=word
   user_eve="${{user.name}}${{file.separator}}${{user.dir}}${{java.io.tmpdir}}"; }};
 KafkaClient {{ {SCRAM} username="alice" password="{PASSWORD}"; }};
@@ -93,6 +94,11 @@ class SaslTest(SecuredNodeTest):
         for listener, users in known.items():
             self.assertEqual([self.who(listener, login=("PLAIN", *user)) for user in users.items()], list(users))
         self.assertEqual(self.who("BOTH", self.ca, login=("SCRAM-SHA-512", "alice", PASSWORD)), "alice")
+
+    def test_a_listener_that_would_admit_anybody_does_not_start(self):
+        oauth = {"sasl.enabled.mechanisms": "OAUTHBEARER", "listener.name.other.oauthbearer.sasl.jaas.config": f"{OAUTH};"}
+        self.refused_start("sasl.oauthbearer.jwks.endpoint.url", "SASL_PLAINTEXT", oauth)
+        self.refused_start("ssl.truststore.location", "SSL", secure.stores(self.server) | {"ssl.client.auth": "required"})
 
     def test_kerberos_without_a_login_module_is_left_out_beside_other_mechanisms(self):
         self.logged("listener ALL does not offer GSSAPI")

@@ -147,7 +147,7 @@ class OAuthExchange final : public Exchange {
       TRY_VOID(rules.keys->check(jwt));
       TRY_VOID(check_scopes(jwt.claims, rules.scope_claim));
     } else if (string_at(jwt.header, "alg") != "none" || !jwt.signature.empty()) {
-      return fail(login_failed, "it is signed, and the listener has no oauthbearer.sasl.server.callback.handler.class");
+      return fail(login_failed, "it is signed, and the listener takes only unsigned tokens");
     }
     TRY(const WallTime expires, check_times(jwt.claims, rules, now));
     if (const auto issuer = string_at(jwt.claims, "iss"); !rules.issuer.empty() && issuer != rules.issuer) {
@@ -212,9 +212,20 @@ Result<TokenRules> rules_for_unsigned(const LoginModule& module) {
 
 }  // namespace
 
+Result<bool> takes_signed_tokens(const config::SecuritySettings& settings, const LoginModule& module) {
+  const std::string handler = settings.text("sasl.server.callback.handler.class");
+  if (handler.ends_with(".OAuthBearerUnsecuredValidatorCallbackHandler")) return false;
+  constexpr config::TextKey keys = "sasl.oauthbearer.jwks.endpoint.url";
+  if (handler.ends_with(".OAuthBearerValidatorCallbackHandler") || !settings.text(keys).empty()) return true;
+  const auto is_for_unsigned = [](const auto& option) { return option.first.starts_with("unsecured"); };
+  if (std::ranges::any_of(module.options, is_for_unsigned)) return false;
+  return settings.refuse(keys,
+                         "it is not set, so OAUTHBEARER would admit anybody under any name. Set it. For a test with "
+                         "unsigned tokens, add the JAAS option unsecuredValidatorPrincipalClaimName=sub");
+}
+
 Result<Acceptor> oauth_acceptor(const Setup& setup) {
-  const bool is_signed =
-      setup.settings.text("sasl.server.callback.handler.class").ends_with(".OAuthBearerValidatorCallbackHandler");
+  TRY(const bool is_signed, takes_signed_tokens(setup.settings, setup.module));
   TRY(auto rules, is_signed ? rules_for_signed(setup) : rules_for_unsigned(setup.module));
   Acceptor acceptor{
       .begin = [shared = std::make_shared<TokenRules>(rules)] { return std::make_unique<OAuthExchange>(shared); },

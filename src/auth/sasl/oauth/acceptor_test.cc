@@ -155,9 +155,17 @@ TEST_F(OAuthAcceptor, incomplete_settings_are_named) {
   EXPECT_TRUE(java_compat::fails_with(open(), ErrorCode::INVALID_CONFIG, "is not allowed"));
 }
 
-TEST_F(OAuthAcceptor, without_a_callback_handler_tokens_must_be_unsigned) {
+TEST_F(OAuthAcceptor, the_keys_of_an_issuer_select_the_validator) {
+  settings.erase("sasl.server.callback.handler.class");
+  const auto acceptor = open({{"unsecuredLoginStringClaim_sub", "unused"}}).value();
+  EXPECT_EQ(java_compat::outcome(log_in(acceptor, token())), "User:ann");
+  EXPECT_TRUE(java_compat::fails_with(log_in(acceptor, token("{}", "none")), refused, "no key of the issuer"));
+}
+
+TEST_F(OAuthAcceptor, unsigned_tokens_need_an_explicit_choice) {
   settings.clear();
-  const auto acceptor = open().value();
+  EXPECT_TRUE(java_compat::fails_with(open(), ErrorCode::INVALID_CONFIG, "jwks.endpoint.url"));
+  const auto acceptor = open({{"unsecuredLoginStringClaim_sub", "node"}}).value();
   EXPECT_TRUE(acceptor.is_unsecured);
   EXPECT_EQ(java_compat::outcome(log_in(acceptor, token(R"({"iat":null,"exp":1000.5})", "none"))), "User:ann");
   EXPECT_TRUE(java_compat::fails_with(log_in(acceptor, token()), refused, "it is signed"));

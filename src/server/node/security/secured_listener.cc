@@ -62,7 +62,10 @@ Result<void> SecuredListener::validate(const tls::Renewal::Source& source, const
     const auto module = sasl::login_module(settings.of_mechanism(mechanism), mechanism);
     const bool has_module = module && !module->name.empty();
     // The first would fetch its issuer's keys. offer_of() leaves out the second.
-    if (mechanism == "OAUTHBEARER" && has_module) continue;
+    if (mechanism == "OAUTHBEARER" && has_module) {
+      TRY_VOID(sasl::takes_signed_tokens(settings.of_mechanism(mechanism), *module));
+      continue;
+    }
     if (mechanism == "GSSAPI" && module && !has_module && mechanisms.size() > 1) continue;
     TRY_VOID(sasl::acceptor_of(mechanism, settings, users, clock));
   }
@@ -91,19 +94,13 @@ void SecuredListener::announce(bool has_authorizer, WallTime now) const {
     logging::server.warn("listener {}: two nodes with this keystore and truststore refuse each other: {}", name,
                          tried.error().message);
   }
-  if (context && context->client_auth != tls::Context::ClientAuth::none && context->trusted.empty()) {
-    logging::server.warn(
-        "listener {} is open to everybody with a certificate of a public authority: it has no truststore", name);
-  } else if (context && context->client_auth == tls::Context::ClientAuth::required) {
-    return;
-  } else if (!offer) {
+  if (context && context->client_auth == tls::Context::ClientAuth::required) return;
+  if (!offer) {
     logging::server.info("listener {} is open to everybody: whoever reaches it {}", name,
                          has_authorizer ? "has the rights of User:ANONYMOUS" : "may do anything");
   } else if (std::ranges::any_of(offer->mechanisms, [](const auto& one) { return one.acceptor.is_unsecured; })) {
-    logging::server.warn(
-        "listener {} is open to everybody, under any name: OAUTHBEARER without sasl.server.callback.handler.class "
-        "takes unsigned tokens",
-        name);
+    logging::server.warn("listener {} is open to everybody, under any name: its OAUTHBEARER takes unsigned tokens",
+                         name);
   }
 }
 
