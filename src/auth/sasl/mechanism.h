@@ -48,6 +48,7 @@ struct ScramUser {
   Bytes salt;
   security::ScramKeys keys;
   int32_t iterations = 0;
+  io::Revocation revocation = nullptr;
 };
 struct Token {
   std::vector<std::string> passwords;  // one for each decoding of the secret key (common/base/latin1.h)

@@ -90,7 +90,7 @@ class ScramExchange final : public Exchange {
       return fail(login_failed, "the password of {} is hashed only {} times", words::printable(name), user->iterations);
     user_ = std::move(*user);
     keys_ = {user_.keys};
-    claimed_ = {"User:" + name};
+    claimed_ = {.principal = "User:" + name, .revocation = user_.revocation};
     return {};
   }
 

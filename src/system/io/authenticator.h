@@ -10,6 +10,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -20,10 +21,14 @@
 
 namespace castellan::io {
 
+// It becomes true when a credential is deleted. Null if that cannot happen.
+using Revocation = std::shared_ptr<const std::atomic<bool>>;
+
 struct Identity {
   std::string principal;  // "User:alice"
   bool by_token = false;  // a delegation token of that principal
   std::optional<WallTime> expires;
+  Revocation revocation = nullptr;
 };
 
 class Authenticator {

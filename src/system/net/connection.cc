@@ -169,6 +169,7 @@ void Connection::hand_over() {
   const io::Ticket ticket = queue_.push(api ? static_cast<int16_t>(api->key) : int16_t{-1}, size,
                                         {.api = api, .times = {.received = last_active_, .started = last_active_}, .is_pipelined = !queue_.empty()});
   if (!start) return end_request(ticket, {.close_reason = start.error().message});
+  if (auto reason = revocation_reason()) return end_request(ticket, {.close_reason = std::move(reason)});
   if (listener_->metrics) listener_->metrics->bytes_in.add(size);
   Request request(shared_from_this(), ticket, std::move(frame), std::move(*start), frame_length_bytes + reader.position(), std::move(claim_));
   reset_claim();

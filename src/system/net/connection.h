@@ -104,6 +104,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   // `step` runs on a greeter when it takes time, and nothing else touches the connection meanwhile; `then` runs here, unless it was closed.
   void aside(bool takes_time, std::function<void()> step, std::function<void()> then);
   void close_socket();
+  // Returns a reason to close the connection if the credential of its login is deleted.
+  std::optional<std::string> revocation_reason() const;
   // Calls `then` when the socket is ready for what the transport wants.
   void wait(io::Transport::Outcome wanted, void (Connection::*then)());
   void read();
@@ -198,6 +200,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   boost::asio::ip::tcp::socket socket_;
   std::unique_ptr<io::Transport> transport_;
   std::unique_ptr<io::Authenticator> authenticator_;  // none: no SASL
+  io::Revocation revocation_;
   bool stranger_ = false;                             // has yet to show who it is
   bool aside_ = false, was_aside_ = false;
   size_t greeting_bytes_ = 0;

@@ -88,9 +88,15 @@ void Connection::weigh(size_t frame_bytes) {
         *this, frame_bytes + (listener_->options.make_transport ? handshake_bytes + greeting_bytes_ : 0));
 }
 
+std::optional<std::string> Connection::revocation_reason() const {
+  if (!revocation_ || !*revocation_) return std::nullopt;
+  return "the credential of its login was deleted";
+}
+
 void Connection::know(const io::Identity& identity) {
   info_.principal = identity.principal;
   info_.by_token = identity.by_token;
+  revocation_ = identity.revocation;
   if (listener_->metrics) (stranger_ ? listener_->metrics->authenticated : listener_->metrics->reauthenticated).add();
   if (stranger_) listener_->unauthenticated.remove(*this);
   if (info_.principal != anonymous_principal) log_login(info_);

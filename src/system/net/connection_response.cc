@@ -26,6 +26,11 @@ void Connection::end_request(io::Ticket ticket, Request::Ending ending) {
   if (!is_serving_client()) return;
   CHECK(queue_.is_in_work(ticket), "{}: a response without a request", info_.text);
   if (ending.is_dropped && listener_->draining) return linger();
+  // A fetch that has waited has records from after the deletion. Users may still hear that they have deleted
+  // themselves.
+  const bool has_records =
+      exchange.api && (exchange.api->key == wire::ApiKey::FETCH || exchange.api->key == wire::ApiKey::SHARE_FETCH);
+  if (auto reason = has_records ? revocation_reason() : std::nullopt) ending.close_reason = std::move(reason);
   placement_.work += ending.work;
   if (ending.muted_until > muted_until_) {
     muted_until_ = ending.muted_until;

@@ -2,14 +2,17 @@
 # Castellan authors
 """Files with passwords are closed to other users, and the doctor reports what it may not see."""
 
+import contextlib
 import os
 import stat
 import subprocess
 import unittest
 
-from lib import secure
+from lib import secure, wire
 from lib.doctor import doctor
 from lib.logins import LoginNode
+from lib.messages import send
+from lib.node import wait_until
 from lib.paths import castellan_binary
 
 
@@ -38,6 +41,27 @@ class ExposedSecrets(unittest.TestCase):
         self.assertEqual(exposed(), [str(self.node.folder / "server.properties"), str(self.metadata)])
         (self.node.folder / "server.properties").chmod(0o640)
         self.assertEqual(exposed(), [str(self.metadata)])
+
+    def test_a_deleted_user_loses_its_connections_but_a_new_password_closes_none(self):
+        self.node.create_topic("later")
+        self.addCleanup(self.node.admin, "DeleteTopics", 4, TopicNames=["later"], TimeoutMs=30000)
+        self.node.add_user("leaver", "read topic later")
+        with self.node.connect_as("leaver") as idle, self.node.connect_as("leaver") as waiting:
+            self.node.set_password("leaver", "another password")
+            self.assertEqual(idle.read_all("later", 0), [])
+            partitions = [{"Partition": 0, "FetchOffset": 0, "PartitionMaxBytes": 1000}]
+            limits = {"ReplicaId": -1, "MaxWaitMs": 20000, "MinBytes": 1, "MaxBytes": 1000}
+            send(waiting, "Fetch", 4, **limits, Topics=[{"Topic": "later", "Partitions": partitions}])
+            self.node.remove_user("leaver")
+            wait_until(lambda: not self.can_read(idle), 30, "the connection is closed")
+            self.node.produce("later", 0, wire.record_batch([(None, b"secret")]))
+            self.assertEqual(waiting.socket.recv(1000), b"")
+
+    @staticmethod
+    def can_read(connection):
+        with contextlib.suppress(OSError):
+            return connection.read_all("later", 0) == []
+        return False
 
     def test_a_denial_that_cannot_match_is_refused_and_reported(self):
         def acls(line):

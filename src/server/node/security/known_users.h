@@ -11,6 +11,7 @@
 
 #pragma once
 
+#include <map>
 #include <mutex>
 
 #include "auth/sasl/mechanism.h"
@@ -31,6 +32,9 @@ class KnownUsers {
   mutable std::mutex mutex_;
   decltype(image::Image::scram) scram_;
   decltype(image::Image::delegation_tokens) tokens_;
+  // Those of the existing credentials that a login has asked for.
+  mutable std::map<image::ScramUser, std::shared_ptr<std::atomic<bool>>> scram_revocations_;
+  mutable std::map<std::string, std::shared_ptr<std::atomic<bool>>> token_revocations_;
 };
 
 }  // namespace castellan::node
