@@ -15,6 +15,7 @@
 #include "server/node/listeners/controller_listener.h"
 #include "server/node/descriptors.h"
 #include "server/node/listeners/host_names.h"
+#include "server/node/security/closed_directories.h"
 #include "server/node/server.h"
 #include "server/node/threads/usable_memory.h"
 #include "server/node/logging/server_log.h"
@@ -98,6 +99,7 @@ Result<void> Server::open() {
   for (const auto& warning : warnings) spdlog::warn("{}", warning);
   TRY(directories_, claim_directories(*files_, *entropy_, *config_, clock_->wall()));
   for (const auto& note : directories_.notes) spdlog::warn("{}", note);
+  for (const auto& directory : config_->all_directories()) close_to_other_users(*files_, directory);
   TRY(audit_log_, AuditLog::open(*config_, *clock_, metrics_));
   security_ = std::make_unique<ListenerSecurity>(config_, std::move(unresolved_), *clock_);
   // A node that has never run has no dynamic settings, so a mistake in its file is found before its log is begun.

@@ -126,6 +126,7 @@ Result<Credential> stored_authority(const std::string& key_file, const std::stri
   TRY(Credential authority, create_authority());
   TRY_VOID(write_secret(key_file, authority.key, files));
   TRY_VOID(files.replace_file(certificate_file, as_bytes(authority.certificate)));
+  ::chmod(certificate_file.c_str(), 0644);  // A client may run in a container, as another user.
   return authority;
 }
 

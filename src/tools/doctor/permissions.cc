@@ -85,7 +85,9 @@ void check_exposed_secrets(const Subject& subject, Report& report) {
   if (io::is_readable_by_others(subject.file) && file_has_secret(subject.file))
     warn(subject.file, "a password or a key");
   const std::string folder = io::join(subject.config.metadata_log_dir, quorum::metadata_folder_name);
-  if (io::is_readable_by_others(folder) && has_stored_secret(subject))
+  const auto entries = subject.environment.files.list(folder).value_or(std::vector<io::DirectoryEntry>());
+  const auto is_exposed = [&](const auto& file) { return io::is_readable_by_others(io::join(folder, file.name)); };
+  if (std::ranges::any_of(entries, is_exposed) && has_stored_secret(subject))
     warn(folder, "SCRAM credentials or dynamic passwords");
 }
 

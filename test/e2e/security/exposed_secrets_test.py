@@ -12,7 +12,7 @@ from lib import secure, wire
 from lib.doctor import doctor
 from lib.logins import LoginNode
 from lib.messages import send
-from lib.node import wait_until
+from lib.node import Node, wait_until
 from lib.paths import castellan_binary
 
 
@@ -24,8 +24,20 @@ class ExposedSecrets(unittest.TestCase):
         cls.node.add_user("monitor", "describe cluster", "describe_configs cluster")
         cls.metadata = cls.node.data / "__cluster_metadata-0"
 
-    def test_other_users_have_no_access_to_the_metadata_log(self):
-        paths = [self.metadata, *self.metadata.iterdir()]
+    def test_a_start_closes_a_log_directory_but_only_the_partitions_of_a_shared_one(self):
+        def is_open(path):
+            return bool(path.stat().st_mode & stat.S_IRWXO)
+
+        node = self.enterContext(Node("castellan", start=False))
+        node.properties["metadata.log.dir"] = str(node.folder)
+        node.folder.chmod(0o755)
+        node.format()
+        node.start()
+        self.assertEqual([is_open(path) for path in (node.folder, node.data)], [True, False])
+        self.assertFalse(is_open(node.folder / "__cluster_metadata-0"))
+
+    def test_other_users_have_no_access_to_any_file(self):
+        paths = [path for path in self.node.data.rglob("*") if path.is_file()]
         self.assertGreater(len(paths), 3)
         self.assertEqual([path for path in paths if path.stat().st_mode & stat.S_IRWXO], [])
 
@@ -38,8 +50,10 @@ class ExposedSecrets(unittest.TestCase):
         for folder in self.node.folder, self.metadata:
             self.addCleanup(folder.chmod, folder.stat().st_mode)
             folder.chmod(0o755)
-        self.assertEqual(exposed(), [str(self.node.folder / "server.properties"), str(self.metadata)])
+        self.assertEqual(exposed(), [str(self.node.folder / "server.properties")])
         (self.node.folder / "server.properties").chmod(0o640)
+        (self.metadata / "00000000000000000000.log").chmod(0o644)  # as an earlier release has left it
+        self.addCleanup((self.metadata / "00000000000000000000.log").chmod, 0o640)
         self.assertEqual(exposed(), [str(self.metadata)])
 
     def test_a_deleted_user_loses_its_connections_but_a_new_password_closes_none(self):

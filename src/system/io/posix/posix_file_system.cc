@@ -42,14 +42,12 @@ class Descriptor {
   int fd_;
 };
 
-// The metadata has SCRAM credentials and dynamic passwords, so other users get no access, whatever the umask is.
-mode_t mode_for(const std::string& path, mode_t usual) {
-  return path.contains("__cluster_metadata-0") ? usual & ~mode_t{S_IRWXO} : usual;
-}
+// Files have records, SCRAM credentials and passwords, so other users get no access, whatever the umask is.
+constexpr mode_t new_file_mode = 0640;
 
 Result<Descriptor> open_descriptor(const std::string& path, int flags) {
   int fd;
-  do fd = ::open(path.c_str(), flags | O_CLOEXEC, (flags & O_CREAT) != 0 ? mode_for(path, 0644) : 0);
+  do fd = ::open(path.c_str(), flags | O_CLOEXEC, (flags & O_CREAT) != 0 ? new_file_mode : 0);
   while (fd < 0 && errno == EINTR);
   if (fd < 0) return failed("open", path);
   return Descriptor(fd);
@@ -249,7 +247,7 @@ class PosixFileSystem final : public FileSystem {
   }
 
   Result<void> make_directories(const std::string& path) override {
-    if (is_directory(path) || ::mkdir(path.c_str(), mode_for(path, 0777)) == 0) return {};
+    if (is_directory(path) || ::mkdir(path.c_str(), 0777) == 0) return {};
     std::error_code error;
     std::filesystem::create_directories(path, error);
     if (!error && !is_directory(path)) error = std::make_error_code(std::errc::not_a_directory);
