@@ -25,8 +25,7 @@ bool is_on_a_volume(const std::string& directory, const std::string& root, const
 
 }  // namespace
 
-void choose_data_directory(ContainerPlan& plan, const std::string& root, bool is_bitnami, bool describes_node,
-                           const io::FileSystem& files) {
+void choose_data_directory(ContainerPlan& plan, const std::string& root, bool is_bitnami, const io::FileSystem& files) {
   const std::string given(text_at(plan.settings, "log.dirs"));
   const std::string of_apache = given.empty() ? root + "/tmp/kafka-logs" : given;
   const std::string of_confluent = root + "/var/lib/kafka/data", of_bitnami = root + "/bitnami/kafka/data";
@@ -39,8 +38,7 @@ void choose_data_directory(ContainerPlan& plan, const std::string& root, bool is
   }
   if (!formatted.empty()) return plan.set("log.dirs", formatted.front());
   if (is_bitnami) return plan.set("log.dirs", of_bitnami);
-  // cp-kafka starts no node without a role.
-  if (!describes_node || !files.is_directory(of_confluent) || is_on_a_volume(of_apache, root, files)) return;
+  if (!files.is_directory(of_confluent) || is_on_a_volume(of_apache, root, files)) return;
   if (::access(of_confluent.c_str(), W_OK) == 0) return plan.set("log.dirs", of_confluent);
   plan.warnings.push_back(fmt::format(
       "this user cannot write {}, so the data goes to {}. Set KAFKA_LOG_DIRS to keep it", of_confluent, of_apache));

@@ -11,7 +11,6 @@
 namespace castellan::cli {
 
 // Sets log.dirs, or leaves the default below /tmp. A directory that is formatted always goes before an empty one.
-void choose_data_directory(ContainerPlan& plan, const std::string& root, bool is_bitnami, bool describes_node,
-                           const io::FileSystem& files);
+void choose_data_directory(ContainerPlan& plan, const std::string& root, bool is_bitnami, const io::FileSystem& files);
 
 }  // namespace castellan::cli

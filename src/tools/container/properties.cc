@@ -184,7 +184,7 @@ Result<ContainerPlan> plan_container(config::ConfigMap variables, const Containe
   plan.cluster_id = text_at(variables, "CLUSTER_ID");
   const config::ConfigMap& chosen = describes_node ? plan.settings : settings;
   if (text_at(chosen, "log.dirs").empty() && text_at(chosen, "log.dir").empty())
-    choose_data_directory(plan, folders.root, is_bitnami, describes_node, files);
+    choose_data_directory(plan, folders.root, is_bitnami, files);
   if (is_bitnami) TRY_VOID(bitnami::complete(plan, variables, folders.root, files));
   TRY_VOID(check_zookeeper(plan, variables, describes_node, files));
   return plan;

@@ -214,6 +214,8 @@ class Setup(unittest.TestCase):
             return self.settings(**variables).get("log.dirs", "").removeprefix(str(self.folder))
 
         self.put("var/lib/kafka/data/lost+found")
+        self.assertEqual(directory(), "/var/lib/kafka/data")
+        self.put("log/lost+found")
         self.assertEqual(directory(), "/log")
         self.assertEqual(directory(KAFKA_NODE_ID="1"), "/var/lib/kafka/data")
         self.assertEqual(directory(**BITNAMI), "/bitnami/kafka/data")
