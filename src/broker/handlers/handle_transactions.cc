@@ -37,6 +37,16 @@ int16_t code_for(const Request& request, ErrorCode error) {
   return static_cast<int16_t>(too_new ? ErrorCode::INVALID_PRODUCER_EPOCH : error);
 }
 
+// Hands over a request of the protocol without epoch bumps, which only its connection orders.
+void handle_in_order(Broker& broker, const RequestPtr& request, std::string id, transaction::Command command,
+                     coordinator::Transactions::Reply respond) {
+  auto on_outcome = [request, respond = std::move(respond)](const transaction::Outcome& outcome) {
+    if (outcome.error != transaction::abandoned_connection) return respond(outcome);
+    request->close("its transactional producer has used a newer connection since, so this request may be a late copy");
+  };
+  broker.transactions().handle(std::move(id), std::move(command), std::move(on_outcome), request->connection());
+}
+
 template <class Response>
 coordinator::Transactions::Reply reply_with_producer(RequestPtr request) {
   return [request = std::move(request)](const transaction::Outcome& outcome) {
@@ -111,7 +121,8 @@ void add_partitions(Broker& broker, const RequestPtr& request, const AddedTransa
       return outcome.missing.contains(partition) ? ErrorCode::TRANSACTION_ABORTABLE : outcome.error;
     }));
   };
-  broker.transactions().handle(asked.transactional_id, std::move(command), std::move(on_outcome));
+  if (of_broker) broker.transactions().handle(asked.transactional_id, std::move(command), std::move(on_outcome));
+  else handle_in_order(broker, request, asked.transactional_id, std::move(command), std::move(on_outcome));
 }
 
 }  // namespace
@@ -160,17 +171,18 @@ void handle_add_offsets_to_txn(Broker& broker, RequestPtr request, wire::AddOffs
     return reply_error(*request, allowed.error());
   transaction::Add add{{body.producer_id, body.producer_epoch}};
   add.partitions.insert({std::string(store::offsets_topic), broker.groups().partition_for(body.group_id)});
-  broker.transactions().handle(
-      std::move(body.transactional_id), std::move(add), [request = std::move(request)](const auto& outcome) {
-        reply(*request, wire::AddOffsetsToTxnResponse{.error_code = code_for(*request, outcome.error)});
-      });
+  handle_in_order(broker, request, std::move(body.transactional_id), std::move(add), [request](const auto& outcome) {
+    reply(*request, wire::AddOffsetsToTxnResponse{.error_code = code_for(*request, outcome.error)});
+  });
 }
 
 void handle_end_txn(Broker& broker, RequestPtr request, wire::EndTxnRequest& body) {
   transaction::End end{{body.producer_id, body.producer_epoch}, body.committed};
-  if (request->version() >= end_version_with_epoch_bump) end.version = transaction::version_with_epoch_bump;
-  broker.transactions().handle(std::move(body.transactional_id), end,
-                               reply_with_producer<wire::EndTxnResponse>(std::move(request)));
+  auto respond = reply_with_producer<wire::EndTxnResponse>(request);
+  if (request->version() < end_version_with_epoch_bump)
+    return handle_in_order(broker, request, std::move(body.transactional_id), end, std::move(respond));
+  end.version = transaction::version_with_epoch_bump;
+  broker.transactions().handle(std::move(body.transactional_id), end, std::move(respond));
 }
 
 wire::DescribeTransactionsResponse handle_describe_transactions(Broker& broker, const Request& request,

@@ -23,7 +23,8 @@ class Transactions : public Runtime {
                NextProducerId next_producer_id);
 
   // `reply` is called once, now or later; never, when the node stops before.
-  void handle(std::string id, transaction::Command command, Reply reply);
+  // `connection` is that of transaction::Request.
+  void handle(std::string id, transaction::Command command, Reply reply, uint64_t connection = 0);
   void configure() override;
   const runtime::Shards<transaction::Shard>& shards() const { return shards_; }
 
