@@ -5,10 +5,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <cmath>
 #include <map>
 
 #include "common/base/latin1.h"
+#include "common/base/words.h"
 
 namespace castellan::metrics {
 namespace {
@@ -75,6 +78,24 @@ void Readings::histogram(const HistogramDefinition& definition, const Histogram&
   bucket(INFINITY, snapshot.count);
   append_line(lines, name + "_sum", own, number_text(snapshot.sum));
   append_line(lines, name + "_count", own, fmt::to_string(snapshot.count));
+}
+
+std::string Readings::text_without_names() const {
+  const auto has_name = [](std::string_view line) {
+    // A quote within a value is escaped, so only a label can match.
+    return std::ranges::any_of(std::array{"topic=\"", "consumergroup=\"", "user=\"", "client_id=\"", "clientId=\""},
+                               [line](std::string_view label) {
+                                 const size_t at = line.find(label);
+                                 return at != line.npos && !line.substr(at + label.size()).starts_with('"');
+                               });
+  };
+  Readings totals;
+  for (const auto& [definition, lines] : lines_) {
+    for (const std::string_view line : words::split(lines, '\n')) {
+      if (!line.empty() && !has_name(line)) totals.lines_[definition].append(line).append("\n");
+    }
+  }
+  return totals.text();
 }
 
 std::string Readings::text() const {

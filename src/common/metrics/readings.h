@@ -38,6 +38,8 @@ class Readings {
 
   // Sorted by name, then in the order in which the series were added.
   std::string text() const;
+  // Returns the text without the series that name a topic, a group, a user or a client.
+  std::string text_without_names() const;
 
  private:
   std::unordered_map<const Definition*, std::string> lines_;

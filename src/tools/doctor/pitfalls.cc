@@ -117,6 +117,17 @@ void check_published_password(const Subject& subject, Report& report) {
   }
 }
 
+void check_metrics_access(const Subject& subject, Report& report) {
+  const auto address = config::http_address(subject.config.values).value_or(std::nullopt);
+  const bool is_local =
+      !address || address->host == "localhost" || address->host.starts_with("127.") || address->host == "::1";
+  if (is_local || node::metrics_access(subject.config) != node::MetricsAccess::totals) return;
+  report.add(
+      Severity::note, "anonymous-scrape",
+      "This node has an authorizer, so an anonymous scrape from another machine gets no series of topics or groups",
+      "Give Prometheus a login and set castellan.http.metrics.login.enable=true, or set it to false");
+}
+
 void check_broker_limits(const Subject& subject, Report& report) {
   if (!subject.config.is_broker) return;
   const image::Configs& stored = subject.stored.image.configs;
@@ -153,6 +164,7 @@ void check_pitfalls(const Subject& subject, Report& report) {
   }
   check_super_users(subject, report);
   check_record_view(subject, report);
+  check_metrics_access(subject, report);
   check_published_password(subject, report);
   check_socket_buffers(subject, report);
   check_broker_limits(subject, report);

@@ -264,6 +264,35 @@ class Settings(unittest.TestCase):
         ):
             self.assertRegex(str(response[:2]), "403.*only over TLS or on loopback")
 
+    def test_a_stranger_on_another_machine_gets_no_names(self):
+        self.enterContext(own_network())
+        secure.run("ip", "address", "add", "192.0.2.7/32", "dev", "lo")
+        node = self.enterContext(LoginNode())
+        node.create_topic("payroll")
+        node.produce("payroll", 0, wire.record_batch([(None, b"v")]))
+        node.add_user("operator", *OVERVIEW)
+
+        def scrape(source, headers=None):
+            response = request(node.https(source), "/metrics", headers)
+            self.assertIn("\nkafka_server_brokertopicmetrics_messagesin_total 1\n", response.text)
+            return "payroll" in response.text
+
+        self.assertFalse(scrape("192.0.2.7"))
+        self.assertTrue(scrape("192.0.2.7", basic("operator")))
+        self.assertTrue(scrape("127.0.0.1"))
+        node.restart(properties={"castellan.http.metrics.login.enable": "false"})
+        self.assertIn("payroll", request(node.https("192.0.2.7"), "/metrics").text)
+
+    def test_an_open_page_on_any_address_checks_the_host(self):
+        self.enterContext(own_network())
+        node = self.enterContext(watched(Node("castellan", start=False)))
+        node.properties["castellan.http.address"] = f":{node.http_port}"
+        node.format()
+        node.start()
+        for host, status in ("rebound.example", 403), ("localhost", 200):
+            connection = http.client.HTTPConnection("127.0.0.1", node.http_port, 30)
+            self.assertEqual(request(connection, "/state.json", {"Host": host}).status, status)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -11,7 +11,7 @@ namespace {
 // The alert and the web page have the same limit.
 constexpr std::chrono::seconds max_voter_silence{10};
 
-std::optional<std::string> replicas_outside_isr(NodeId broker, const image::Topics& topics) {
+std::optional<std::string> replicas_outside_isr(NodeId broker, const image::Topics& topics, bool names_partitions) {
   constexpr size_t named_max = 5;
   const auto has_broker = [broker](std::span<const NodeId> list) { return std::ranges::contains(list, broker); };
   std::vector<std::string> named;
@@ -22,8 +22,9 @@ std::optional<std::string> replicas_outside_isr(NodeId broker, const image::Topi
     if (++count <= named_max) named.push_back(fmt::format("{}-{}", topics.topic(key.topic)->name, key.partition));
   }
   if (count == 0) return std::nullopt;
-  return fmt::format("{} of the broker's replicas are not in the ISR: {}{}", count, fmt::join(named, ", "),
-                     count > named_max ? ", ..." : "");
+  const std::string text = fmt::format("{} of the broker's replicas are not in the ISR", count);
+  if (!names_partitions) return text;
+  return fmt::format("{}: {}{}", text, fmt::join(named, ", "), count > named_max ? ", ..." : "");
 }
 
 }  // namespace
@@ -37,7 +38,8 @@ std::vector<std::string> what_is_not_in_sync(const InSyncFacts& facts, const ima
   }
   if (facts.started && image.last_timestamp < *facts.started)
     missing.emplace_back("the controller has not applied a metadata record that was written after its start");
-  if (auto replicas = facts.is_broker ? replicas_outside_isr(facts.node, image.topics) : std::nullopt)
+  if (auto replicas =
+          facts.is_broker ? replicas_outside_isr(facts.node, image.topics, facts.names_partitions) : std::nullopt)
     missing.push_back(std::move(*replicas));
   return missing;
 }

@@ -22,6 +22,7 @@ struct InSyncFacts {
   // caught up.
   std::optional<WallTime> started = {};
   std::map<NodeId, Duration> voter_silences = {};  // on the leader: the time since each voter's last fetch
+  bool names_partitions = true;
 };
 
 // Empty: in sync. Two kinds of replica do not count, because waiting for them protects nothing: those that a

@@ -7,15 +7,19 @@
 #include "server/node/observability/in_sync.h"
 #include "server/node/observability/observability.h"
 #include "server/node/observability/readiness.h"
+#include "server/node/security/http_security.h"
 
 namespace castellan::node {
 
-void Observability::answer_in_sync(bool counts_other_voters, net::HttpListener::Answer done) {
-  const auto respond = [this, done, counts_other_voters](const quorum::QuorumReport& report) {
+void Observability::answer_in_sync(const net::HttpRequest& request, net::HttpListener::Answer done) {
+  const bool counts_other_voters = request.query != "scope=node";
+  const bool sees_names = request.is_from_loopback || metrics_access(*parts_->config) == MetricsAccess::open;
+  const auto respond = [this, done, counts_other_voters, sees_names](const quorum::QuorumReport& report) {
     const config::ServerConfig& config = *parts_->config;
     InSyncFacts facts{.node = config.node_id, .is_broker = config.is_broker, .is_observer = report.state == "observer"};
     facts.must_vote = config.values.boolean("controller.quorum.auto.join.enable") ||
                       (config.is_controller && report.voter_listeners.contains(config.node_id));
+    facts.names_partitions = sees_names;
     if (counts_other_voters) facts.voter_silences = voter_silences(report);
     if (!config.is_broker && silence_allowed(config) > Duration::zero()) facts.started = started_wall_;
     std::string text;

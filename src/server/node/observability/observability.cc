@@ -30,7 +30,7 @@ Result<std::unique_ptr<Observability>> Observability::open(config::ServerConfigP
   made->host_ = address->host;
   made->has_tls_ = tls != nullptr;
   made->is_on_loopback_ = is_loopback_host(address->host);
-  if (made->is_on_loopback_ || (web_ui::shows_records(*config) && page_access(*config) == PageAccess::open)) {
+  if (made->is_on_loopback_ || page_access(*config) == PageAccess::open) {
     std::vector<std::string> hosts = config->values.list("castellan.http.page.hosts");
     hosts.push_back(made->host_name());
     made->allowed_hosts_.emplace(hosts);
@@ -81,7 +81,7 @@ void Observability::handle(const net::HttpRequest& request, net::HttpListener::A
   if (path == "/live") return answer(liveness());
   if (path == "/ready" && request.query == "scope=node") return respond_without_other_nodes(std::move(answer));
   if (path == "/ready") return answer_ready(std::move(answer));
-  if (path == "/in-sync") return answer_in_sync(request.query != "scope=node", std::move(answer));
+  if (path == "/in-sync") return answer_in_sync(request, std::move(answer));
   if (health_only_) return answer({.status = 404, .body = "set castellan.http.address for more than /ready and /live\n"});
   if (has_tls_ && !request.has_tls) return answer({.status = 400, .body = "this port needs https. Only /ready, /in-sync and /live are served without TLS\n"});
   if (path == "/metrics") return handle_metrics(request, std::move(answer));
@@ -94,8 +94,10 @@ void Observability::handle_metrics(const net::HttpRequest& request, net::HttpLis
   if (is_on_loopback_ && !request.host.empty()) {
     if (const auto allowed = allowed_hosts_->check(request.host); !allowed) return answer({.status = 403, .body = allowed.error().message + "\n"});
   }
-  if (!parts_->config->values.boolean("castellan.http.metrics.login.enable")) return answer_metrics(std::move(answer));
-  login_->authorize_overview(request, answer, [this, answer] { answer_metrics(answer); });
+  const MetricsAccess access = metrics_access(*parts_->config);
+  if (access == MetricsAccess::open || (access == MetricsAccess::totals && request.is_from_loopback)) return answer_metrics({std::move(answer), true});
+  if (access == MetricsAccess::totals && request.authorization.empty()) return answer_metrics({std::move(answer), false});
+  login_->authorize_overview(request, answer, [this, answer] { answer_metrics({answer, true}); });
 }
 
 void Observability::handle_page(const net::HttpRequest& request, net::HttpListener::Answer answer) {

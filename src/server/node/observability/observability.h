@@ -69,7 +69,7 @@ class Observability {
   std::string url() const;
 
  private:
-  void answer_in_sync(bool counts_other_voters, net::HttpListener::Answer answer);  // in_sync_route.cc
+  void answer_in_sync(const net::HttpRequest& request, net::HttpListener::Answer answer);  // in_sync_route.cc
   void handle(const net::HttpRequest& request, net::HttpListener::Answer answer);
   void handle_metrics(const net::HttpRequest& request, net::HttpListener::Answer answer);
   void handle_page(const net::HttpRequest& request, net::HttpListener::Answer answer);
@@ -78,7 +78,11 @@ class Observability {
   net::HttpAnswer liveness() const;
   // scrape.cc
   struct Scrape;
-  void answer_metrics(net::HttpListener::Answer answer);
+  struct Scraper {
+    net::HttpListener::Answer respond;
+    bool sees_names = false;
+  };
+  void answer_metrics(Scraper scraper);
   void start_scrape();
   void scrape_quorum(const std::shared_ptr<Scrape>& scrape);  // any thread
   void finish_scrape(Scrape scrape);                          // on the metrics thread
@@ -120,7 +124,7 @@ class Observability {
   std::optional<MonotonicTime> broker_probed_at_;  // of the probe that the broker's loop has not run yet
   bool has_logged_hang_ = false;
   std::atomic<bool> stopping_{false};
-  std::vector<net::HttpListener::Answer> this_scrape_, next_scrape_;
+  std::vector<Scraper> this_scrape_, next_scrape_;
   bool has_scraped_ = false;
   WorkerThread metrics_thread_{"metrics"};  // from the first scrape on
 };

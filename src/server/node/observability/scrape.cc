@@ -20,19 +20,21 @@ namespace castellan::node {
 struct Observability::Scrape {
   std::optional<broker::MetricsSample> broker;
   metrics::Readings readings;
+  bool needs_totals = false;
 };
 
-void Observability::answer_metrics(net::HttpListener::Answer respond) {
+void Observability::answer_metrics(Scraper scraper) {
   constexpr size_t max_waiting = 4096;  // most of them belong to closed connections then
   if (next_scrape_.size() >= max_waiting)
-    return respond({.status = 503, .body = "too many requests wait for a scrape that has not finished\n"});
-  next_scrape_.push_back(std::move(respond));
+    return scraper.respond({.status = 503, .body = "too many requests wait for a scrape that has not finished\n"});
+  next_scrape_.push_back(std::move(scraper));
   if (this_scrape_.empty()) start_scrape();
 }
 
 void Observability::start_scrape() {
   this_scrape_ = std::exchange(next_scrape_, {});
   auto scrape = std::make_shared<Scrape>();
+  scrape->needs_totals = !std::ranges::all_of(this_scrape_, &Scraper::sees_names);
   if (!parts_->broker) return scrape_quorum(scrape);
   // A sample that comes too late is written to `sample` alone.
   const auto sample = std::make_shared<broker::MetricsSample>();
@@ -88,9 +90,11 @@ void Observability::finish_scrape(Scrape scrape) {
     readings.gauge(metric::castellan_log_directory_capacity_bytes, static_cast<double>(space.capacity), labels);
   }
 
-  parts_->reactor.post([this, body = std::make_shared<const std::string>(readings.text())] {
-    for (const auto& respond : std::exchange(this_scrape_, {}))
-      respond({.content_type = "text/plain; version=0.0.4; charset=utf-8", .shared_body = body});
+  const auto all = std::make_shared<const std::string>(readings.text());
+  const auto totals = std::make_shared<const std::string>(scrape.needs_totals ? readings.text_without_names() : "");
+  parts_->reactor.post([this, all, totals] {
+    for (const auto& [respond, sees_names] : std::exchange(this_scrape_, {}))
+      respond({.content_type = "text/plain; version=0.0.4; charset=utf-8", .shared_body = sees_names ? all : totals});
     if (!next_scrape_.empty()) start_scrape();
   });
 }

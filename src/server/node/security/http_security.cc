@@ -43,6 +43,12 @@ bool is_secured(const config::ServerConfig& config) {
                              [&](const auto& listener) { return logins_at(config, listener).is_required; });
 }
 
+MetricsAccess metrics_access(const config::ServerConfig& config) {
+  constexpr config::BooleanKey key = "castellan.http.metrics.login.enable";
+  if (!config.values.is_null(key)) return config.values.boolean(key) ? MetricsAccess::login : MetricsAccess::open;
+  return security::has_authorizer(config) ? MetricsAccess::totals : MetricsAccess::open;
+}
+
 PageAccess page_access(const config::ServerConfig& config) {
   const auto given = [&](config::BooleanKey key) {
     return config.values.is_null(key) ? std::nullopt : std::optional(config.values.boolean(key));

@@ -14,6 +14,11 @@ inline constexpr std::string_view http_listener_name = "http";
 
 bool serves_https(const config::ServerConfig& config);
 
+// With `totals`, another machine needs a login for the names of topics, groups and users.
+enum class MetricsAccess : uint8_t { open, totals, login };
+
+MetricsAccess metrics_access(const config::ServerConfig& config);
+
 enum class PageAccess : uint8_t { off, open, login };
 
 // Returns who may see the web page. Unless a setting says otherwise, a secured cluster requires a login. If it has no

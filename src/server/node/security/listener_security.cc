@@ -39,7 +39,7 @@ ListenerSecurity::Slots ListenerSecurity::slots() const {
 
 bool ListenerSecurity::is_needed() const {
   const bool has_http_login =
-      config_->values.boolean("castellan.http.metrics.login.enable") || page_access(*config_) == PageAccess::login;
+      metrics_access(*config_) != MetricsAccess::open || page_access(*config_) == PageAccess::login;
   return security::has_authorizer(*config_) || has_http_login || std::ranges::any_of(slots(), [](const auto& one) {
            return one.second->get()->protocol != config::SecurityProtocol::PLAINTEXT;
          });
