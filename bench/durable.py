@@ -93,7 +93,7 @@ def prepared_cluster(kind: str, disk: Disk) -> Iterator[Cluster]:
         for node in cluster.nodes:
             node.wait_ready(120)
         cluster.create("synced", PARTITIONS, flush_messages=1)
-        cluster.create("plain", PARTITIONS)
+        cluster.create("plain", PARTITIONS, **({"castellan_sync_enable": "false"} if kind == "castellan" else {}))
         write_to_each(cluster, [(topic, index) for topic in ("synced", "plain") for index in range(PARTITIONS)])
         cluster.wait_all_in_sync()
         wait_until_folders_are_synced(cluster, 2 * PARTITIONS)
