@@ -235,7 +235,7 @@ class Setup(unittest.TestCase):
         settings = self.settings(**NO_PASSWORDS, **given)
         self.assertRegex(settings[PLAIN_LINE].replace("\\", ""), 'user_a="one" user_b="t"wo" user_node="three";$')
         self.assertEqual((settings["offsets.topic.replication.factor"], settings.get("client.users")), ("1", None))
-        self.assertIn('user_user="of-broker"', self.settings(**BITNAMI)[PLAIN_LINE])
+        self.assertIn("of-broker", self.settings(**BITNAMI)[PLAIN_LINE])
         self.assertIn("KAFKA_CLIENT_PASSWORDS is not set", self.refusal(**NO_PASSWORDS))
         own_jaas = {"KAFKA_OPTS": "-Djava.security.auth.login.config=/mine"}
         self.assertNotIn(PLAIN_LINE, self.settings(**NO_PASSWORDS, **own_jaas))

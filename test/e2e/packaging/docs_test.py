@@ -140,6 +140,7 @@ class Manual(unittest.TestCase):
         reference = (ROOT / "doc/reference/metrics.md").read_text()
         alerts = (ROOT / "packaging/monitoring/alerts.yml").read_text()
         named = set(re.findall(r"\b(?:kafka|castellan|process)_\w+", alerts))
+        named = {re.sub(r"(?<=_seconds)_(sum|count)$", "", name) for name in named}  # series of a histogram
         self.assertGreater(len(named), 10)
         self.assertEqual([name for name in sorted(named) if f"`{name}`" not in reference], [])
 

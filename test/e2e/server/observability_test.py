@@ -97,7 +97,7 @@ class ObservabilityTest(unittest.TestCase):
                 self.assertIn(f"`{name}`", document)
 
     def test_a_restart_does_not_count_an_earlier_unclean_election_again(self):
-        with watched(Node(start=False)) as node:
+        with watched(Node(properties={"castellan.log.sync.enable": "false"}, start=False)) as node:
             node.format()
             node.start().create_topic("orders")
             node.kill()

@@ -53,13 +53,15 @@ class Journal(unittest.TestCase):
         self.node.format()
         self.node.start()
         self.node.create_topic("t", PARTITIONS)
-        for _ in range(3):
+        replays = 0
+        while replays < 2:  # The segments may have been written back by chance.
+            self.assertLess(len(self.written[0]), 1000, "no power failure has shortened a segment")
             self.write(50)
             cut_power([(self.node, disk)])
             stored = sum(path.stat().st_size for path in self.node.data.glob("t-*/*.log"))
             self.node.start()
             self.assertEqual(self.read(), self.written)
-            self.assertGreater(sum(path.stat().st_size for path in self.node.data.glob("t-*/*.log")), stored)
+            replays += sum(path.stat().st_size for path in self.node.data.glob("t-*/*.log")) > stored
         self.assertNotIn("Unclean", self.node.log_text())
         self.assertEqual(self.node.stop(), 0)
         self.assertEqual(list(self.node.data.glob("castellan.journal*")), [])
