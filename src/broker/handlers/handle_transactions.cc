@@ -5,6 +5,7 @@
 
 #include "broker/broker.h"
 #include "broker/handlers/handlers.h"
+#include "broker/handlers/late_copy.h"
 #include "broker/produce/producer_ids.h"
 #include "coordinator/service/groups.h"
 #include "coordinator/service/transactions.h"
@@ -35,16 +36,6 @@ int16_t code_for(const Request& request, ErrorCode error) {
   const int16_t knows_since = request.start().api->key == wire::ApiKey::INIT_PRODUCER_ID ? 4 : 2;
   const bool too_new = error == ErrorCode::PRODUCER_FENCED && request.version() < knows_since;
   return static_cast<int16_t>(too_new ? ErrorCode::INVALID_PRODUCER_EPOCH : error);
-}
-
-// Hands over a request of the protocol without epoch bumps, which only its connection orders.
-void handle_in_order(Broker& broker, const RequestPtr& request, std::string id, transaction::Command command,
-                     coordinator::Transactions::Reply respond) {
-  auto on_outcome = [request, respond = std::move(respond)](const transaction::Outcome& outcome) {
-    if (outcome.error != transaction::abandoned_connection) return respond(outcome);
-    request->close("its transactional producer has used a newer connection since, so this request may be a late copy");
-  };
-  broker.transactions().handle(std::move(id), std::move(command), std::move(on_outcome), request->connection());
 }
 
 template <class Response>
@@ -112,6 +103,7 @@ void add_partitions(Broker& broker, const RequestPtr& request, const AddedTransa
     return done(results_of(*request, partitions, objection));
 
   const transaction::Producer producer{asked.producer_id, asked.producer_epoch};
+  if (!of_broker && close_if_late(broker, *request, RequestKind::add_or_end, asked.transactional_id, producer)) return;
   transaction::Command command;
   if (asked.verify_only) command = transaction::Verify{producer, partitions};
   else command = transaction::Add{producer, partitions, of_broker ? transaction::version_with_epoch_bump : int8_t{0}};
@@ -121,15 +113,14 @@ void add_partitions(Broker& broker, const RequestPtr& request, const AddedTransa
       return outcome.missing.contains(partition) ? ErrorCode::TRANSACTION_ABORTABLE : outcome.error;
     }));
   };
-  if (of_broker) broker.transactions().handle(asked.transactional_id, std::move(command), std::move(on_outcome));
-  else handle_in_order(broker, request, asked.transactional_id, std::move(command), std::move(on_outcome));
+  broker.transactions().handle(asked.transactional_id, std::move(command), std::move(on_outcome));
 }
 
 }  // namespace
 
 void handle_init_producer_id(Broker& broker, RequestPtr request, wire::InitProducerIdRequest& body) {
   const auto allowed = check_may_init(broker.rights(*request), body);
-  auto respond = reply_with_producer<wire::InitProducerIdResponse>(std::move(request));
+  auto respond = reply_with_producer<wire::InitProducerIdResponse>(request);
   if (!allowed) return respond({allowed.error().code});
   if (const auto error = check_init(broker.server().values, body); error != ErrorCode::NONE) return respond({error});
   if (!body.transactional_id) {
@@ -137,6 +128,7 @@ void handle_init_producer_id(Broker& broker, RequestPtr request, wire::InitProdu
       respond(id ? transaction::Outcome{.producer = {*id, 0}} : transaction::Outcome{id.error().code});
     });
   }
+  if (close_if_late(broker, *request, RequestKind::init, *body.transactional_id, {})) return;
   transaction::Init init{body.enable2_pc ? transaction::two_phase_timeout_ms : body.transaction_timeout_ms};
   if (body.producer_id != -1) init.expected = {body.producer_id, body.producer_epoch};
   broker.transactions().handle(std::move(*body.transactional_id), init, std::move(respond));
@@ -170,19 +162,20 @@ void handle_add_offsets_to_txn(Broker& broker, RequestPtr request, wire::AddOffs
       !allowed)
     return reply_error(*request, allowed.error());
   transaction::Add add{{body.producer_id, body.producer_epoch}};
+  if (close_if_late(broker, *request, RequestKind::add_or_end, body.transactional_id, add.producer)) return;
   add.partitions.insert({std::string(store::offsets_topic), broker.groups().partition_for(body.group_id)});
-  handle_in_order(broker, request, std::move(body.transactional_id), std::move(add), [request](const auto& outcome) {
-    reply(*request, wire::AddOffsetsToTxnResponse{.error_code = code_for(*request, outcome.error)});
-  });
+  broker.transactions().handle(
+      std::move(body.transactional_id), std::move(add), [request = std::move(request)](const auto& outcome) {
+        reply(*request, wire::AddOffsetsToTxnResponse{.error_code = code_for(*request, outcome.error)});
+      });
 }
 
 void handle_end_txn(Broker& broker, RequestPtr request, wire::EndTxnRequest& body) {
   transaction::End end{{body.producer_id, body.producer_epoch}, body.committed};
-  auto respond = reply_with_producer<wire::EndTxnResponse>(request);
-  if (request->version() < end_version_with_epoch_bump)
-    return handle_in_order(broker, request, std::move(body.transactional_id), end, std::move(respond));
-  end.version = transaction::version_with_epoch_bump;
-  broker.transactions().handle(std::move(body.transactional_id), end, std::move(respond));
+  if (request->version() >= end_version_with_epoch_bump) end.version = transaction::version_with_epoch_bump;
+  else if (close_if_late(broker, *request, RequestKind::add_or_end, body.transactional_id, end.producer)) return;
+  broker.transactions().handle(std::move(body.transactional_id), end,
+                               reply_with_producer<wire::EndTxnResponse>(std::move(request)));
 }
 
 wire::DescribeTransactionsResponse handle_describe_transactions(Broker& broker, const Request& request,

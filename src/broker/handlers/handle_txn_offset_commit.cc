@@ -7,6 +7,7 @@
 #include "broker/commit_refusal.h"
 #include "broker/group_request.h"
 #include "broker/handlers/handlers.h"
+#include "broker/handlers/late_copy.h"
 #include "coordinator/service/groups.h"
 #include "coordinator/service/transaction_verifier.h"
 #include "replica/manager/replica_manager.h"
@@ -47,9 +48,13 @@ void handle_txn_offset_commit(Broker& broker, RequestPtr request, wire::TxnOffse
   // The last two have nothing to write, and add no partition to the transaction.
   if (!partition || body.group_id.empty() || body.topics.empty())
     return commit_offsets(broker, request, std::move(body), ErrorCode::NOT_COORDINATOR);
+  const transaction::Producer producer{body.producer_id, body.producer_epoch};
+  const bool has_epoch_bumps = version >= commit_version_adds;
+  if (!has_epoch_bumps && close_if_late(broker, *request, RequestKind::offset_commit, body.transactional_id, producer))
+    return;
   coordinator::Claim claim{.id = body.transactional_id,
-                           .producer = {body.producer_id, body.producer_epoch},
-                           .adds = version >= commit_version_adds,
+                           .producer = producer,
+                           .adds = has_epoch_bumps,
                            .knows_abortable = version >= commit_version_knows_abortable,
                            .first_sequences = {{partition->id(), 0}}};
   auto verified = [&broker, request = std::move(request),

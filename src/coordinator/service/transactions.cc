@@ -53,7 +53,7 @@ void Transactions::configure() {
       .commit_timeout = milliseconds("request.timeout.ms")};
 }
 
-void Transactions::handle(std::string id, transaction::Command command, Reply reply, uint64_t connection) {
+void Transactions::handle(std::string id, transaction::Command command, Reply reply) {
   if (id.empty()) return reply({ErrorCode::INVALID_REQUEST});
   if (const auto* end = std::get_if<transaction::End>(&command)) {
     reply = [this, id, end = *end, reply = std::move(reply)](const transaction::Outcome& outcome) {
@@ -65,7 +65,7 @@ void Transactions::handle(std::string id, transaction::Command command, Reply re
     };
   }
   waiting_.emplace(++last_token_, std::move(reply));
-  ask({last_token_, std::move(id), std::move(command), std::nullopt, connection});
+  ask({last_token_, std::move(id), std::move(command)});
 }
 
 void Transactions::ask(transaction::Request request) {

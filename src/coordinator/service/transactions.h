@@ -10,6 +10,7 @@
 #include "coordinator/runtime/shards.h"
 #include "coordinator/service/runtime.h"
 #include "coordinator/service/transaction_markers.h"
+#include "coordinator/transaction/connection_order.h"
 
 namespace castellan::coordinator {
 
@@ -23,10 +24,10 @@ class Transactions : public Runtime {
                NextProducerId next_producer_id);
 
   // `reply` is called once, now or later; never, when the node stops before.
-  // `connection` is that of transaction::Request.
-  void handle(std::string id, transaction::Command command, Reply reply, uint64_t connection = 0);
+  void handle(std::string id, transaction::Command command, Reply reply);
   void configure() override;
   const runtime::Shards<transaction::Shard>& shards() const { return shards_; }
+  transaction::ConnectionOrder& connection_order() { return connection_order_; }
 
  private:
   void ask(transaction::Request request);
@@ -43,6 +44,7 @@ class Transactions : public Runtime {
   runtime::Shards<transaction::Shard> shards_;
   std::map<int32_t, uint64_t> loads_;  // how often each shard was created
   MarkerSender markers_;
+  transaction::ConnectionOrder connection_order_;
   std::vector<std::pair<int32_t, transaction::Action>> actions_;  // with the partition whose they are
   std::map<runtime::Token, Reply> waiting_;
   runtime::Token last_token_ = transaction::no_token;

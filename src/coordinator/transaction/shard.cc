@@ -9,17 +9,13 @@ namespace castellan::transaction {
 
 namespace {
 
-std::optional<Producer> sender_of(const Command& command) {
-  if (const auto* init = std::get_if<Init>(&command)) return init->expected;
-  if (const auto* add = std::get_if<Add>(&command)) return add->producer;
-  if (const auto* end = std::get_if<End>(&command)) return end->producer;
-  return std::nullopt;
-}
-
 // A coordinator that has been replaced, and has not heard of it, lacks all that the producer has done since. Returns
 // whether that can make `outcome` wrong in a way that ends the producer or loses its transaction.
 bool needs_current_state(const Transaction& known, const Command& command, const Outcome& outcome) {
-  const std::optional<Producer> sender = sender_of(command);
+  std::optional<Producer> sender;
+  if (const auto* init = std::get_if<Init>(&command)) sender = init->expected;
+  if (const auto* add = std::get_if<Add>(&command)) sender = add->producer;
+  if (const auto* end = std::get_if<End>(&command)) sender = end->producer;
   if (!sender || outcome.error == ErrorCode::CONCURRENT_TRANSACTIONS) return false;
   if (sender->id == known.producer.id && sender->epoch < known.producer.epoch) return false;
   return outcome.error != ErrorCode::NONE || std::holds_alternative<End>(command);
@@ -76,22 +72,8 @@ const Transaction* Shard::committed(const std::string& id) const {
   return found == transactions_.end() ? nullptr : &found->second;
 }
 
-// A late copy of a request would end or extend the producer's next transaction. The producer has repeated it on a
-// newer connection before it began that one.
-bool Shard::is_abandoned(const Request& request, const Transaction* known) {
-  if (request.connection == 0 || !known || sender_of(request.command) != known->producer) return false;
-  auto& [producer, newest] = newest_connections_[request.id];
-  if (std::exchange(producer, known->producer) != known->producer) newest = 0;
-  newest = std::max(newest, request.connection);
-  return request.connection < newest;
-}
-
 void Shard::serve(Request& request, bool may_wait) {
   const Transaction* known = find(request.id);
-  if (is_abandoned(request, known)) {
-    actions_.emplace_back(Reply{request.token, {abandoned_connection}});
-    return;
-  }
   Decision decision = decide(known, request.command, {now_.wall, configuration_.level, request.unused_producer_id});
   if (decision.needs_producer_id) {
     actions_.emplace_back(NeedsProducerId{std::move(request)});
@@ -134,7 +116,6 @@ Entry Shard::put(Entry entry) {
   const auto [place, is_new] = transactions_.try_emplace(entry.id);
   Entry before{std::move(entry.id)};
   if (!is_new) before.transaction = std::move(place->second);
-  if (!entry.transaction) newest_connections_.erase(before.id);
   if (entry.transaction) place->second = std::move(*entry.transaction);
   else transactions_.erase(place);
   return before;

@@ -36,12 +36,7 @@ struct Request {
   std::string id;
   Command command;
   std::optional<int64_t> unused_producer_id;
-  // That of a producer whose epoch does not order its transactions, or 0. A later connection has a higher number.
-  uint64_t connection = 0;
 };
-// The request came on a connection that its producer has replaced. It has changed nothing.
-inline constexpr ErrorCode abandoned_connection = ErrorCode::NETWORK_EXCEPTION;
-
 // All their in-sync replicas have them, or the partitions are no more.
 struct MarkersWritten {
   std::string id;
@@ -107,7 +102,6 @@ class Shard : public runtime::Loadable {
   void on(const runtime::Tick&) {}
 
   Transaction* find(const std::string& id);
-  bool is_abandoned(const Request& request, const Transaction* known);
   void serve(Request& request, bool may_wait);
   void serve_waiting(const std::string& id);
   // The previous state.
@@ -124,7 +118,6 @@ class Shard : public runtime::Loadable {
   int32_t coordinator_epoch_;
   Now now_;
   std::map<std::string, Transaction> transactions_;
-  std::map<std::string, std::pair<Producer, uint64_t>> newest_connections_;
   std::map<std::string, std::vector<Request>> waiting_;  // for the markers of the transaction before
   runtime::Writes<Entry, Completion> writes_;
   mutable runtime::ChangeIndex<std::string, Entry> uncommitted_;

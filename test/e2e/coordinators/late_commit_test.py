@@ -25,19 +25,28 @@ class LateCommit(unittest.TestCase):
         self.assertEqual(refusal.exception.code, PRODUCER_FENCED)
         wait_until(lambda: "is refused with PRODUCER_FENCED: its state is" in node.log_text(), 60, node.log_tail)
 
-    def test_a_late_commit_on_an_abandoned_connection_does_not_end_the_next_transaction(self):
+    def test_late_requests_on_abandoned_connections_do_not_change_the_next_transaction(self):
         node = self.enterContext(Node("castellan"))
         node.create_topic("t")
-        abandoned = self.enterContext(node.connect())
-        ask(abandoned, "ApiVersions", 0)
+        abandoned = [self.enterContext(node.connect()) for _ in range(3)]
+        for connection in abandoned:
+            ask(connection, "ApiVersions", 0)
         producer = self.enterContext(Producer([node], "old", OLD))
-        producer.write("t", 0, b"committed")
-        producer.end(commit=True)
         producer.write("t", 0, b"aborted")
-        with self.assertRaises(OSError):
-            ask(abandoned, "EndTxn", OLD["EndTxn"], **producer.identity, Committed=True)
+        producer.send_offset("g", "t", 100)
         producer.end(commit=False)
-        self.assertEqual(len(read_committed([node], "t")), 1)
+        producer.write("t", 0, b"committed")
+        producer.send_offset("g", "t", 10)
+        offsets = {"GroupId": "g", "Topics": [{"Name": "t", "Partitions": [{"CommittedOffset": 100}]}]}
+        for api, version, fields in (
+            ("EndTxn", OLD["EndTxn"], producer.identity | {"Committed": False}),
+            ("TxnOffsetCommit", OLD["TxnOffsetCommit"], producer.identity | offsets),
+            ("InitProducerId", 4, {"TransactionalId": "old", "TransactionTimeoutMs": 60000}),
+        ):
+            with self.subTest(api), self.assertRaises(OSError):
+                ask(abandoned.pop(), api, version, **fields)
+        producer.end(commit=True)
+        self.assertEqual((len(read_committed([node], "t")), producer.stable_offset("g", "t")), (1, 10))
 
 
 if __name__ == "__main__":
