@@ -274,6 +274,11 @@ void Listener::turn_away_after(Duration patience) {
   core_->reactor.after(patience, [weak = std::weak_ptr(core_)] {
     const auto core = weak.lock();
     if (!core || core->accepting || core->draining) return;
+    // Linux remembers the shutdown of a socket that does not listen, and every later connection would inherit it.
+    int is_listening = 0;
+    socklen_t size = sizeof is_listening;
+    ::getsockopt(core->acceptor.native_handle(), SOL_SOCKET, SO_ACCEPTCONN, &is_listening, &size);
+    if (is_listening == 0) return;
     error_code ignored;
     core->acceptor.set_option(tcp::acceptor::reuse_address(false), ignored);  // so that the port stays ours
     ::shutdown(core->acceptor.native_handle(), SHUT_RD);                      // on Linux that undoes listen()
