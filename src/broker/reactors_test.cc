@@ -87,8 +87,17 @@ Bytes large_batch(int records, size_t value_bytes) {
   return builder.finish();
 }
 
-TEST(Reactors, an_ordinary_produce_and_fetch_need_nothing_of_reactor_0) {
+TEST(Reactors, a_synced_record_is_appended_by_its_own_reactor_and_acknowledged_after_its_sync) {
   TwoReactors test;
+  const auto request = test.write(batch_of({"a"}));
+  EXPECT_EQ(test.log_end(), 2);
+  EXPECT_FALSE(request->answered());
+  test.settle();
+  EXPECT_EQ(test.error(request), NONE);
+}
+
+TEST(Reactors, an_unsynced_produce_and_fetch_need_nothing_of_reactor_0) {
+  TwoReactors test(unsynced_broker);
   EXPECT_EQ(test.error(test.write(batch_of({"a"}))), NONE);
   const auto fetched = test.begin(fetch("t", 0, 1), 12);
   EXPECT_EQ(values_of(test.read<wire::FetchResponse>(*fetched)), std::vector<std::string>{"a"});
@@ -228,7 +237,7 @@ TEST(Reactors, records_of_a_transaction_that_ends_during_their_validation_are_ve
 }
 
 TEST(Reactors, the_append_time_is_that_of_the_append_and_not_of_the_validation) {
-  TwoReactors test(config::ConfigMap{{"log.message.timestamp.type", "LogAppendTime"}});
+  TwoReactors test(config::ConfigMap{{"log.message.timestamp.type", "LogAppendTime"}, *unsynced_broker.begin()});
   test.interrupt_at(2, [&] { test.clock.advance(milliseconds(5)); });
   const auto response = test.read<wire::ProduceResponse>(*test.write(batch_of({"a"})));
   EXPECT_EQ(response.responses[0].partition_responses[0].log_append_time_ms, test.clock.wall().milliseconds);
@@ -248,7 +257,7 @@ TEST(Reactors, a_flush_that_records_wait_for_is_started_by_reactor_0) {
 
 TEST(Reactors, a_request_after_the_shutdown_gets_no_response) {
   TwoReactors test;
-  EXPECT_EQ(test.error(test.write(batch_of({"a"}))), NONE);
+  EXPECT_EQ(test.error(test.write(batch_of({"a"}), "t", 1)), NONE);
   bool stopped = false;
   test.broker->begin_shutdown([&] { stopped = true; });
   test.settle();
@@ -330,7 +339,7 @@ TEST(Reactors, no_replicated_record_is_acknowledged_while_reactor_0_is_stalled) 
   const auto request = test.write(batch_of({"b"}), "replicated", 1);
   test.other.run();
   EXPECT_FALSE(request->answered());
-  EXPECT_EQ(test.error(test.write(batch_of({"c"}))), NONE) << "no other broker can be elected for this one";
+  EXPECT_EQ(test.error(test.write(batch_of({"c"}), "t", 1)), NONE) << "no other broker can be elected for this one";
   test.settle();
   EXPECT_EQ(test.error(request), NONE);
 }
@@ -382,7 +391,7 @@ TEST(Reactors, a_follower_appends_nothing_that_it_fetched_before_a_new_leader_ep
 }
 
 TEST(Fairness, a_small_request_passes_large_ones_and_all_are_appended) {
-  TwoReactors test;
+  TwoReactors test(unsynced_broker);
   test.clock.each_look = std::chrono::microseconds(100);
   std::vector<std::shared_ptr<TestRequest>> large(10);  // more than may be suspended at a time
   for (auto& request : large) request = test.write(large_batch(2000, 1000));

@@ -125,7 +125,9 @@ TEST_F(LeaseTest, a_partition_without_other_replicas_needs_none) {
   cluster_.cut_off(1);
   silence_controller();
   EXPECT_EQ(error(send("alone", 1)), ErrorCode::NONE);
-  EXPECT_EQ(error(send("alone", -1)), ErrorCode::NONE);
+  const auto synced = send("alone", -1);
+  run(50ms);
+  EXPECT_EQ(error(synced), ErrorCode::NONE);
   EXPECT_EQ(leader_in_metadata("alone"), 1);
 }
 

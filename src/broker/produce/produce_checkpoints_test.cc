@@ -101,7 +101,7 @@ TEST_F(ProduceCheckpoints, is_refused_if_the_topic_is_deleted_meanwhile) {
 }
 
 TEST_F(ProduceCheckpoints, waits_no_longer_than_its_timeout_and_holds_up_no_other_partition) {
-  test_.create_topic("u", 1);
+  test_.create_topic("u", 1, unsynced_topic);
   hold_workers();
   truncate();
   const Bytes records = batch_of({"c"});

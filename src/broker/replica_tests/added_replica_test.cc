@@ -16,7 +16,7 @@ using Operation = io::MemoryFileSystem::Operation;
 
 // Broker 1 leads and has one record. The controller refuses ISR changes until the test sets `grants`.
 struct Reassignment : TestCluster {
-  Reassignment() : TestCluster(2) {
+  explicit Reassignment(const config::ConfigMap& settings = {}) : TestCluster(2, settings) {
     TestBroker::must(disk(2).sync_directory("/"));  // The log directory survives a power failure.
     create_topic("t", {1});
     write("a");
@@ -100,7 +100,7 @@ TEST(AddedReplica, syncs_before_its_first_fetch_in_a_new_leader_epoch) {
 
 // A replica that synced before each fetch would never catch up with its producers.
 TEST(AddedReplica, fetches_for_thirty_seconds_after_a_slow_sync_before_it_syncs_again) {
-  Reassignment cluster;
+  Reassignment cluster(unsynced_broker);
   cluster.sync_time = 40s;
   cluster.add_broker_2();
   ASSERT_EQ(cluster.syncs, 1);

@@ -160,7 +160,7 @@ TEST(DamagedFollower, does_so_too_when_that_batch_is_not_committed) {
 
 // Broker 1 has led in three epochs, with three batches each. Broker 3 has the first four batches.
 struct ThreeEpochs : TestCluster {
-  ThreeEpochs() : TestCluster(3) {
+  explicit ThreeEpochs(const config::ConfigMap& settings = {}) : TestCluster(3, settings) {
     create_topic("t", {1, 2, 3});
     for (int i = 0; i < 9; ++i) {
       if (i == 3) change_epoch({1, 2, 3});
@@ -196,7 +196,7 @@ TEST(DamagedFollower, keeps_the_start_of_an_epoch_over_a_crash_once_the_offsets_
 }
 
 TEST(DamagedLeader, syncs_the_first_record_of_an_epoch_that_was_idle) {
-  ThreeEpochs cluster;
+  ThreeEpochs cluster(unsynced_broker);
   cluster.change_epoch({1, 2});
   cluster.run_for(std::chrono::minutes(1));
   ASSERT_EQ(cluster.partition(1, "t").log()->recovery_point(), 9);

@@ -74,7 +74,7 @@ TEST_F(FailingReader, between_two_partitions_of_a_deletion) {
 }
 
 TEST(Completions, do_not_run_inside_the_request_that_causes_them) {
-  TestCluster cluster(1);
+  TestCluster cluster(1, unsynced_broker);
   cluster.create_topic("t", {1});
   ASSERT_EQ(cluster.produce(1, "t", "a"), ErrorCode::NONE);
   const auto next = fetch("t", 0, 1);

@@ -19,8 +19,11 @@ namespace gap_copying_test {
 
 // Offsets 0 to 9, two in each segment. Broker 1 leads alone, and the other brokers are cut off.
 struct LoneLeader : TestCluster {
-  explicit LoneLeader(const std::vector<int32_t>& replicas, config::ConfigMap settings = {})
-      : TestCluster(static_cast<int>(replicas.size()), {{"log.cleaner.enable", "false"}}), brokers(replicas) {
+  explicit LoneLeader(const std::vector<int32_t>& replicas, config::ConfigMap settings = {},
+                      const std::string& journal_bytes = "268435456")
+      : TestCluster(static_cast<int>(replicas.size()),
+                    {{"log.cleaner.enable", "false"}, {"castellan.log.journal.max.bytes", journal_bytes}}),
+        brokers(replicas) {
     enable_directory_assignment();
     settings["internal.segment.bytes"] = "200";
     create_topic("t", brokers, settings);
@@ -234,7 +237,8 @@ TEST(GapCopying, a_consumer_waits_only_while_another_replica_may_have_the_offset
 }
 
 struct RemovedPrefix : LoneLeader {
-  RemovedPrefix() : LoneLeader({1, 2}) {}
+  // The disks shrink later, so the journal would not fit.
+  RemovedPrefix() : LoneLeader({1, 2}, {}, /*journal_bytes=*/"0") {}
 
   void remove_offsets_0_to_3(int32_t broker) {
     restart(broker, [&] {

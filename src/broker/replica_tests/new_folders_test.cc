@@ -18,8 +18,8 @@ using Operation = io::MemoryFileSystem::Operation;
 class NewFolders : public testing::Test {
  protected:
   void SetUp() override { start(); }
-  void start() {
-    broker.emplace(config::ConfigMap{}, disk);
+  void start(const config::ConfigMap& settings = {}) {
+    broker.emplace(settings, disk);
     broker->image = metadata;
     broker->start();
   }
@@ -50,6 +50,7 @@ TEST_F(NewFolders, are_on_disk_soon_and_noted_however_many_they_are) {
 }
 
 TEST_F(NewFolders, wait_while_no_file_can_be_opened) {
+  start(unsynced_broker);
   broker->create_topic("t", 1);
   EXPECT_EQ(write(0), ErrorCode::NONE);
   int refused = 0;

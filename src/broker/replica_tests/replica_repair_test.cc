@@ -22,8 +22,9 @@ using Operation = io::MemoryFileSystem::Operation;
 constexpr const char* first_segment = "/data/t-0/00000000000000000000.log";
 
 struct Replicas : TestCluster {
-  explicit Replicas(const Brokers& replicas = {1, 2}, const config::ConfigMap& settings = {})
-      : TestCluster(static_cast<int>(replicas.size())) {
+  explicit Replicas(const Brokers& replicas = {1, 2}, const config::ConfigMap& settings = {},
+                    const config::ConfigMap& of_brokers = {})
+      : TestCluster(static_cast<int>(replicas.size()), of_brokers) {
     enable_directory_assignment();
     create_topic("t", replicas, settings);
     for (int i = 0; i < 10; ++i) put();
@@ -316,7 +317,7 @@ void lose_unsynced_records(Replicas& cluster, int32_t broker = 1) {
 }
 
 TEST(FullReplica, a_leader_that_has_lost_records_in_a_failed_sync_fetches_them_from_the_next_one) {
-  Replicas cluster;
+  Replicas cluster({1, 2}, {}, unsynced_broker);
   lose_unsynced_records(cluster);
   cluster.run_for(milliseconds(4000));
   EXPECT_EQ(cluster.leader("t"), 2);
@@ -324,7 +325,7 @@ TEST(FullReplica, a_leader_that_has_lost_records_in_a_failed_sync_fetches_them_f
 }
 
 TEST(FullReplica, the_only_replica_goes_on_behind_what_a_failed_sync_has_lost) {
-  Replicas cluster({1});
+  Replicas cluster({1}, {}, unsynced_broker);
   lose_unsynced_records(cluster);
   cluster.run_for(milliseconds(4000));
   EXPECT_EQ(cluster.partition(1, "t").high_watermark(), 10);
@@ -333,7 +334,7 @@ TEST(FullReplica, the_only_replica_goes_on_behind_what_a_failed_sync_has_lost) {
 
 TEST(FullReplica, when_both_replicas_have_lost_acknowledged_records_one_leads_only_by_an_unclean_election) {
   for (const bool unclean : {false, true}) {
-    Replicas cluster({1, 2}, {{"unclean.leader.election.enable", unclean ? "true" : "false"}});
+    Replicas cluster({1, 2}, {{"unclean.leader.election.enable", unclean ? "true" : "false"}}, unsynced_broker);
     cluster.elect("t", -1, {1, 2});
     for (const int32_t broker : {1, 2}) lose_unsynced_records(cluster, broker);
     cluster.run_for(milliseconds(15'000));

@@ -270,6 +270,7 @@ TEST_F(SyncedRecords, a_folder_that_an_operator_moves_after_a_crash_gets_its_ent
 
 TEST(SyncedReplicas, each_follower_has_the_committed_records_after_a_power_failure) {
   TestCluster cluster(3);
+  for (const int32_t broker : {2, 3}) TestBroker::must(cluster.disk(broker).sync_directory("/"));
   cluster.create_topic("t", {1, 2, 3});
   for (const auto* value : {"a", "b", "c", "d"}) ASSERT_EQ(cluster.produce(1, "t", value), ErrorCode::NONE);
   for (const int32_t follower : {2, 3}) {
@@ -299,6 +300,7 @@ TEST(SyncedReplicas, a_leader_whose_sync_does_not_end_resigns_and_returns_afterw
 
 TEST(SyncedReplicas, truncated_records_do_not_return_from_the_journal) {
   TestCluster cluster(2);
+  for (const int32_t broker : {1, 2}) TestBroker::must(cluster.disk(broker).sync_directory("/"));
   cluster.create_topic("t", {1, 2});
   for (const auto* value : {"a", "b"}) ASSERT_EQ(cluster.produce(1, "t", value), ErrorCode::NONE);
   cluster.cut_off(2);

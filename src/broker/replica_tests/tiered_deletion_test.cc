@@ -122,7 +122,7 @@ TEST_F(TieredDeletion, an_only_replica_that_loses_all_its_segments_still_serves_
   offload();
   restart({"/data/t-0/00000000000000000003.log"});
   EXPECT_EQ(log(1).local().start_offset(), 3);
-  EXPECT_TRUE(eventually([&] { return consume(1) == Values{"a", "b", "c"}; }));
+  EXPECT_TRUE(eventually([&] { return consume(1) == Values{"a", "b", "c", "-"}; })) << "the journal has the last one";
 }
 
 TEST_F(TieredDeletion, an_only_replica_never_passes_over_a_lost_segment_that_has_a_remote_copy) {
@@ -148,7 +148,7 @@ TEST_F(TieredDeletion, an_only_replica_never_passes_over_a_lost_segment_that_has
 }
 
 TEST_F(TieredDeletion, an_only_replica_serves_an_uploaded_segment_that_it_has_lost_with_its_active_one) {
-  begin({1}, {{"local.retention.bytes", "-1"}});
+  begin({1}, {{"local.retention.bytes", "-1"}}, unsynced_broker);
   write_segments({"a", "b"});
   ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 1; }));
   restart({segment_path(1), segment_path(2)});

@@ -153,7 +153,7 @@ TEST_F(TieredStall, an_open_transaction_and_damage_and_a_failing_flush_are_named
   cluster_->set_config("t", "remote.log.copy.disable", "false");
   EXPECT_TRUE(reports(1, "damage", 1));
 
-  begin();
+  begin({1}, {}, unsynced_broker);
   cluster_->disk(1).fail_when([](auto /*operation*/, const std::string& path) {
     return path.contains(".snapshot") ? std::optional(EMFILE) : std::nullopt;
   });

@@ -143,7 +143,7 @@ TEST_F(TieredUpload, every_lookup_falls_back_from_a_missing_copy_to_an_earlier_o
 }
 
 TEST_F(TieredUpload, a_full_disk_keeps_the_segment_in_which_an_unsynced_epoch_begins) {
-  begin({1}, {{"local.retention.bytes", "-1"}});
+  begin({1}, {{"local.retention.bytes", "-1"}}, unsynced_broker);
   write_segments({"a"});
   cluster_->run_for(1s);
   cluster_->disk(1).fail_when([](auto /*operation*/, const std::string& path) {

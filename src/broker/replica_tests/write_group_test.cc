@@ -44,17 +44,21 @@ class WriteGroups : public testing::Test {
     writer_.waits = 0;
   }
 
-  // The replica has one record, and its next request is in flight.
+  // The replica has one record, and its next request is in flight. It would otherwise wait for each sync.
   void follow() {
     wire::RegisterBrokerRecord leader{.broker_id = 2, .broker_epoch = 20, .fenced = false};
     leader.end_points.push_back({.name = "PLAINTEXT", .host = "127.0.0.1", .port = 9094});
     test_.apply(leader, 3);
     test_.apply(wire::TopicRecord{.name = "t", .topic_id = topic_.value}, 0);
+    test_.apply(
+        wire::ConfigRecord{.resource_type = 2, .resource_name = "t", .name = "castellan.sync.enable", .value = "false"},
+        0);
     wire::PartitionRecord record{.partition_id = 0, .topic_id = topic_.value, .replicas = {2, 1}, .isr = {2, 1}};
     record.leader = 2;
     record.leader_epoch = record.partition_epoch = 0;
     test_.apply(record, 0);
     test_.publish();
+    test_.loop.run();
     respond_with_record(0);
     test_.loop.run();
   }

@@ -24,6 +24,10 @@ namespace castellan::broker {
 
 inline const Uuid test_directory{0x1111, 0x8000000000000001};
 
+// The settings of a broker and of a topic that do not sync their records.
+inline const config::ConfigMap unsynced_broker{{"castellan.log.sync.enable", "false"}};
+inline const config::ConfigMap unsynced_topic{{"castellan.sync.enable", "false"}};
+
 class TestClock : public io::Clock {
  public:
   MonotonicTime monotonic() const override {

@@ -9,7 +9,7 @@ namespace castellan::image {
 namespace metadata_version_test {
 
 TEST(MetadataVersion, NamesAndLevelsGoBothWays) {
-  for (int16_t level = MetadataVersion::level_min; level <= MetadataVersion::level_latest_testing; ++level) {
+  for (int16_t level = MetadataVersion::level_min; level <= MetadataVersion::latest_production().level(); ++level) {
     const auto version = MetadataVersion::from_level(level);
     ASSERT_TRUE(version);
     EXPECT_EQ(MetadataVersion::parse(version->name(), true).value(), *version);

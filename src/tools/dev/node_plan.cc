@@ -136,7 +136,8 @@ Result<void> configure_node(const Options& options, const std::string& folder, L
                             const io::FileSystem& files) {
   if (options.has_tiered_storage) node.settings = with_tiered_storage(node.settings, io::join(folder, "bucket"));
   // Nobody starts the node again on a temporary folder.
-  if (options.data_folder.empty()) node.settings += "castellan.log.sync.enable=false\n";
+  constexpr std::string_view without_syncs = "castellan.log.sync.enable=false\n";
+  if (options.data_folder.empty() && !node.settings.contains(without_syncs)) node.settings += without_syncs;
   node.overrides = options.overrides;
   TRY_VOID(parse_settings(node, files));
   return check_own_directories(node, files);

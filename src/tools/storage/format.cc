@@ -72,6 +72,7 @@ Result<Survey> survey(const FormatRequest& request, Environment& environment) {
     found.formatted.push_back(directory);
   }
   for (const std::string& directory : found.empty) {
+    if (!environment.files.exists(directory)) continue;
     const std::string told = node::way_back(environment.files, {.directory = directory, .metadata_directory = request.metadata_directory,
                                                                 .node = request.node_id, .cluster_id = request.cluster_id, .others_have = owners});
     if (!told.empty()) return fail(ErrorCode::INVALID_CONFIG, "{}", told);
