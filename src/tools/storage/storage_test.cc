@@ -117,8 +117,7 @@ TEST_F(Storage, hidden_files_are_removed_only_from_a_directory_without_partition
   write(files, "/d/strays/t-0.1234-stray/00000000000000000000.log", "");
   ASSERT_EQ(format({"-s", "--ignore-formatted"}), 1);
   EXPECT_SAYS(err, "Do not format it");
-  ASSERT_TRUE(files.remove("/d/used/t-0/00000000000000000000.log"));
-  ASSERT_TRUE(files.remove("/d/strays/t-0.1234-stray/00000000000000000000.log"));
+  write(files, "/conf/server.properties", combined("/d/emptied,/d/formatted"));
   ASSERT_EQ(format({"-s", "--ignore-formatted"}), 0) << err.str();
   for (const std::string& directory : directories) {
     for (const char* name : {"/.castellan_partitions", "/.kafka_cleanshutdown"})
