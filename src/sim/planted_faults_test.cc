@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
+#include <ranges>
 #include <set>
 
 #include "common/base/planted_fault.h"
@@ -50,6 +51,13 @@ void record_seed(const PlantedFault& fault, uint64_t seed, std::string_view chec
 }
 
 bool of_journal(Fault fault) { return fault >= Fault::journal_not_awaited && fault <= Fault::move_compares_recovery_points; }
+
+// The explorer has the faults of leadership, and broker/replica_tests/planted_journal_faults_test.cc the other four.
+bool has_seed(const PlantedFault& planted) {
+  using enum Fault;
+  constexpr Fault others[] = {journal_cut_omitted, journal_entry_before_flush, journal_replay_ignores_epoch, move_compares_recovery_points};
+  return !planted.of_leadership() && !std::ranges::contains(others, planted.fault);
+}
 
 // A run of the whole cluster is expensive. So the search skips the seeds whose plan lacks what the fault needs.
 bool may_find(Fault fault, uint64_t seed) {
@@ -100,10 +108,6 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::journal_not_awaited:
     case Fault::journal_tail_passes_entry:
     case Fault::journal_stale_group_accepted: return journals && plan.has(power);
-    case Fault::journal_cut_omitted:
-    case Fault::journal_entry_before_flush:
-    case Fault::journal_replay_ignores_epoch: return journals && plan.has(power) && plan.replication_factor > 1 && plan.acks_one;
-    case Fault::move_compares_recovery_points: return journals && plan.has(power) && plan.has(move);
     case Fault::idle_despite_change:
     case Fault::waiter_registered_late: return plan.preemption > 0.05 && plan.max_preemption_ms > 1;
     case Fault::leader_checked_early: return plan.races_produce() && plan.replication_factor > 1 && (plan.has(election) || plan.has(stop) || plan.has(reassignment));
@@ -149,12 +153,12 @@ TEST(PlantedFaults, each_has_one_recorded_seed) {
     if (!line.empty() && !line.starts_with('#')) names.insert(name_in(line));
   }
   for (const PlantedFault& fault : planted_faults()) {
-    if (!fault.of_leadership()) expected.emplace(fault.name);
+    if (has_seed(fault)) expected.emplace(fault.name);
   }
   EXPECT_EQ(names, expected);
 }
 
-INSTANTIATE_TEST_SUITE_P(Simulator, PlantedFaultFound, testing::ValuesIn(planted_faults().begin(), std::ranges::find_if(planted_faults(), &PlantedFault::of_leadership)), [](const auto& info) {
+INSTANTIATE_TEST_SUITE_P(Simulator, PlantedFaultFound, testing::ValuesIn(planted_faults() | std::views::filter(has_seed) | std::ranges::to<std::vector>()), [](const auto& info) {
   std::string name(info.param.name);
   std::ranges::replace(name, '-', '_');
   return name;

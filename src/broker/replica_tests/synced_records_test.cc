@@ -268,6 +268,17 @@ TEST_F(SyncedRecords, a_folder_that_an_operator_moves_after_a_crash_gets_its_ent
   EXPECT_EQ(claim(), std::nullopt);
 }
 
+TEST_F(SyncedRecords, a_folder_that_an_operator_moves_into_a_cleanly_stopped_directory_gets_its_entries) {
+  produce(4);
+  settings_["log.dirs"] = "/data,/other";
+  lose_power([this](auto& /*image*/) {
+    TestBroker::must(disk_->make_directories("/other"));
+    TestBroker::must(disk_->replace_file("/other/.kafka_cleanshutdown", as_bytes(R"({"version":0,"brokerEpoch":10})")));
+    TestBroker::must(disk_->rename("/data/t-0", "/other/t-0"));
+  });
+  EXPECT_EQ(partition().high_watermark(), 7);
+}
+
 TEST(SyncedReplicas, each_follower_has_the_committed_records_after_a_power_failure) {
   TestCluster cluster(3);
   for (const int32_t broker : {2, 3}) TestBroker::must(cluster.disk(broker).sync_directory("/"));

@@ -77,11 +77,11 @@ class JournalReplay {
   Result<bool> log_has(const record::BatchView& batch) {
     const SegmentSet& segments = log_.segments();
     const int64_t offset = batch.base_offset();
-    const auto segment = segments.holding(offset);
-    const bool may_be_compacted = segments.is_sealed(segment) && log_.config().cleanup_compact;
-    if (offset < segments.start_offset() || offset >= segments.end_offset() || may_be_compacted) return true;
+    // A copy between log directories has compacted batches in its active segment too.
+    if (offset < segments.start_offset() || offset >= segments.end_offset() || log_.config().cleanup_compact)
+      return true;
     std::vector<BadBytes> bad;
-    TRY(const auto place, segment->second->find(offset, bad));
+    TRY(const auto place, segments.holding(offset)->second->find(offset, bad));
     return !bad.empty() || (place && place->base_offset == offset && place->size == batch.size());
   }
 
@@ -99,8 +99,10 @@ class JournalReplay {
                        .log_last_epoch = epochs.epoch_for_offset(end - 1).value_or(-1),
                        .log_has_batch = log_has_batch,
                        .is_after_other_program = is_after_other_program});
-    // All that follows a conflict belongs to the same history.
-    if (action != ReplayAction::skip && !conflicts_.empty()) action = ReplayAction::conflict;
+    // The next batch of the same epoch belongs to the same history. A leader that has accepted the log has a later one.
+    const bool continues_conflict = conflict_end_ == std::pair(batch.base_offset(), batch.leader_epoch());
+    if (action != ReplayAction::skip && continues_conflict) action = ReplayAction::conflict;
+    if (action == ReplayAction::conflict) conflict_end_ = {batch.next_offset(), batch.leader_epoch()};
     switch (action) {
       case ReplayAction::skip: break;
       case ReplayAction::behind_gap: behind_gap_.append_range(batch.bytes()); break;
@@ -117,6 +119,7 @@ class JournalReplay {
   int64_t first_appended_ = -1;
   Bytes behind_gap_;
   Bytes conflicts_;
+  std::optional<std::pair<int64_t, int32_t>> conflict_end_;  // the offset behind the last of them, and its epoch
 };
 
 }  // namespace

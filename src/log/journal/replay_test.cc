@@ -185,6 +185,31 @@ TEST_F(Replay, records_that_another_release_has_skipped_are_kept_for_the_operato
   EXPECT_EQ(kept(), (std::map<std::string, size_t>{{"00000000000000000002.committed.0.truncated", 5}}));
 }
 
+TEST_F(Replay, an_old_conflict_does_not_take_the_records_of_a_later_leader) {
+  flush_log({0, 0, 1, 1});
+  const Bytes old = batch_at(3, 0);
+  const Bytes later = batch_at(4, 2);
+  const ReadEntries read = [&](const VisitEntry& visit) -> Result<void> {
+    TRY_VOID(visit({.first_offset = 3, .end_offset = 4, .preceding_epoch = 0, .batches = old}));
+    return visit({.first_offset = 4, .end_offset = 5, .preceding_epoch = 1, .batches = later});
+  };
+  EXPECT_EQ(Log::open(bench_.files, bench_.directory, bench_.config, {.journal = read}).value()->log_end_offset(), 5);
+  EXPECT_EQ(kept(), (std::map<std::string, size_t>{{"00000000000000000003.committed.0.truncated", 1}}));
+}
+
+TEST_F(Replay, a_batch_that_the_active_segment_of_a_compacted_log_lacks_is_no_conflict) {
+  bench_.config.cleanup_compact = true;
+  flush_log({0});
+  {
+    const auto copy = bench_.open();
+    ASSERT_TRUE(copy->append_as_follower(batch_at(3, 0), {}));
+    ASSERT_TRUE(copy->flush());
+  }
+  write(first_partition, 1, 6);
+  EXPECT_EQ(open().value()->log_end_offset(), 6);
+  EXPECT_TRUE(kept().empty());
+}
+
 TEST_F(Replay, records_behind_a_gap_expire_unless_the_journal_is_damaged) {
   flush_log({0});
   write(first_partition, 5, 7);

@@ -10,6 +10,7 @@
 #include <ostream>
 
 #include "log/directory/directory.h"
+#include "log/journal/reader.h"
 #include "replica/manager/directories/adoption.h"
 #include "server/node/metadata_location.h"
 #include "tools/doctor/stored_metadata.h"
@@ -88,6 +89,24 @@ Result<store::AdoptionPlan> plan_request(const config::ServerConfig& server, con
   return store::plan_adoption(files, node, paths);
 }
 
+// A start would give the entries of a displaced folder to the stray that has taken its place.
+Result<void> check_no_journal_entries(io::FileSystem& files, const std::vector<std::string>& log_dirs,
+                                      const store::AdoptionPlan& plan) {
+  for (const std::string& directory : log_dirs) {
+    TRY(const log::StoredJournal journal, log::read_journal(files, directory));
+    for (const auto& adoption : plan.adoptions) {
+      if (adoption.displaced.empty() || !adoption.topic ||
+          journal.index.places({*adoption.topic, adoption.name.partition}).empty())
+        continue;
+      return fail(ErrorCode::INVALID_REQUEST,
+                  "the journal of {} has the last records of {}. Start the broker, stop it with SIGTERM, and repeat "
+                  "this command",
+                  directory, adoption.name.text());
+    }
+  }
+  return {};
+}
+
 void print_adoptions(const store::AdoptionPlan& plan, bool is_dry_run, std::ostream& out) {
   for (const auto& adoption : plan.adoptions) {
     if (is_dry_run) {
@@ -117,6 +136,7 @@ Result<int> adopt_strays(const config::ServerConfig& server, const AdoptRequest&
     locks.push_back(std::move(*lock));
   }
   TRY(const store::AdoptionPlan plan, plan_request(server, request, files));
+  TRY_VOID(check_no_journal_entries(files, server.log_dirs, plan));
   if (!request.is_dry_run) {
     Prng prng(environment.entropy.next());
     const auto displaced = store::adopt(files, plan, prng);

@@ -242,7 +242,8 @@ class OneContainer(unittest.TestCase):
             sasl.oauthbearer.token.endpoint.url={url}""",
         )
         variables = node() | {"KAFKA_LISTENER_NAME_OUTER_SASL_ENABLED_MECHANISMS": "OAUTHBEARER"}
-        variables["KAFKA_LISTENER_NAME_OUTER_OAUTHBEARER_SASL_JAAS_CONFIG"] = f"{secure.OAUTH} unsecuredLoginStringClaim_sub=a;"
+        unsigned = f"{secure.OAUTH} unsecuredLoginStringClaim_sub=a;"
+        variables["KAFKA_LISTENER_NAME_OUTER_OAUTHBEARER_SASL_JAAS_CONFIG"] = unsigned
         variables["KAFKA_LISTENER_SECURITY_PROTOCOL_MAP"] = (
             "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,OUTER:SASL_PLAINTEXT"
         )

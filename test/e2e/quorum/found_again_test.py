@@ -35,7 +35,8 @@ class FoundAgain(unittest.TestCase):
         said = node.log_tail(1)
         for part in (str(identity), "Do not format it", "node.id=1", f"directory.id={lost['directory.id']}"):
             self.assertIn(part, said)
-        formatting = subprocess.run([*node.format_command(), "--ignore-formatted"], capture_output=True, text=True, timeout=60)
+        command = [*node.format_command(), "--ignore-formatted"]
+        formatting = subprocess.run(command, capture_output=True, text=True, timeout=60)
         self.assertEqual((formatting.returncode, identity.exists()), (1, False))
         self.assertIn(f"directory.id={lost['directory.id']}", formatting.stderr)
         told = re.search(r"version=1, node\.id=1, .* and directory\.id=([\w-]+)", said)

@@ -96,9 +96,11 @@ class SaslTest(SecuredNodeTest):
         self.assertEqual(self.who("BOTH", self.ca, login=("SCRAM-SHA-512", "alice", PASSWORD)), "alice")
 
     def test_a_listener_that_would_admit_anybody_does_not_start(self):
-        oauth = {"sasl.enabled.mechanisms": "OAUTHBEARER", "listener.name.other.oauthbearer.sasl.jaas.config": f"{OAUTH};"}
+        oauth = {"sasl.enabled.mechanisms": "OAUTHBEARER"}
+        oauth["listener.name.other.oauthbearer.sasl.jaas.config"] = f"{OAUTH};"
         self.refused_start("sasl.oauthbearer.jwks.endpoint.url", "SASL_PLAINTEXT", oauth)
-        self.refused_start("ssl.truststore.location", "SSL", secure.stores(self.server) | {"ssl.client.auth": "required"})
+        mutual = secure.stores(self.server) | {"ssl.client.auth": "required"}
+        self.refused_start("ssl.truststore.location", "SSL", mutual)
 
     def test_kerberos_without_a_login_module_is_left_out_beside_other_mechanisms(self):
         self.logged("listener ALL does not offer GSSAPI")

@@ -56,6 +56,16 @@ class Adopt(unittest.TestCase):
             self.assertEqual([value for _, _, value in connection.read_all("orders", 0)], [b"kept", b"new"])
         self.assertIn("adopt needs a stopped node", self.adopt("--all", code=1))
 
+    def test_it_displaces_no_folder_whose_last_records_the_journal_has(self):
+        shutil.copytree(self.stray, self.node.data / "orders-0")
+        self.node.start()
+        for _ in range(50):  # The first ones are flushed while the journal grows.
+            self.node.produce("orders", 0, wire.record_batch([(None, b"new")]))
+        self.node.kill()
+        self.assert_refused([self.stray], "Start the broker, stop it with SIGTERM")
+        self.assertEqual(self.node.start().stop(), 0)
+        self.assertIn(f"Adopted {self.stray}", self.adopt(self.stray))
+
     def test_several_strays_of_a_partition_need_a_name(self):
         other = shutil.copytree(self.stray, self.stray.with_name(f"orders-0.{'b' * 32}-stray"))
         self.assertIn(f"Skipped {other}: 2 strays have records of orders-0", self.adopt("--all", code=2))

@@ -114,7 +114,7 @@ Result<MemberPointer> admit(Edit& edit, const MemberHeartbeat& beat) {
     TRY_VOID(check_epoch(member->progress, beat));
     return member;
   }
-  const MemberPointer known = group.member(beat.member_id);
+  MemberPointer known = group.member(beat.member_id);
   if (known && beat.instance_id && known->profile.instance_id != beat.instance_id)
     return fail(ErrorCode::INVALID_REQUEST,
                 "Member {} is in the group already; instance {} needs a member id of its own.", beat.member_id,

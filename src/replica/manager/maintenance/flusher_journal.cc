@@ -25,7 +25,9 @@ void Flusher::on_opened(Partition& partition, bool is_clean) {
   partition.flush_.progress = {log.recovery_point(), is_clean && partition.flush_.has_folder};
   partition.unsynced_end_ = std::min(partition.unsynced_end_, log.log_end_offset());
   // The open has replayed or kept all entries. Those behind the log end must not enter it later.
-  partitions_.logs().journals().cut(partition.id(), log.log_end_offset());
+  // Beside another program's clean shutdown the others are settled too, and the next start must not keep them again.
+  const bool is_settled = is_clean && partition.flush_.has_folder && log.recovery_point() >= log.log_end_offset();
+  partitions_.logs().journals().cut(partition.id(), is_settled ? 0 : log.log_end_offset());
 }
 
 void Flusher::set_synced(Partition& partition, bool is_synced) {

@@ -22,7 +22,7 @@ std::optional<std::string> replicas_outside_isr(NodeId broker, const image::Topi
     if (++count <= named_max) named.push_back(fmt::format("{}-{}", topics.topic(key.topic)->name, key.partition));
   }
   if (count == 0) return std::nullopt;
-  const std::string text = fmt::format("{} of the broker's replicas are not in the ISR", count);
+  std::string text = fmt::format("{} of the broker's replicas are not in the ISR", count);
   if (!names_partitions) return text;
   return fmt::format("{}: {}{}", text, fmt::join(named, ", "), count > named_max ? ", ..." : "");
 }
