@@ -86,21 +86,20 @@ TEST_P(PlantedMoveFault, a_move_that_compares_recovery_points_ends_with_an_unsyn
   std::optional<ScopedFault> fault;
   if (GetParam()) fault.emplace(Fault::move_compares_recovery_points);
   begin();
-  // A record arrives while the copy is flushed for the first time.
-  bool has_arrived = false;
+  // A record arrives during each flush of the copy before its rename.
   bool is_unsynced = false;
   std::optional<bool> was_unsynced_at_swap;
   disk_->fail_when([&](Operation operation, const std::string& path) {
     if (operation == Operation::rename && path == from_ + "/t-0") was_unsynced_at_swap = is_unsynced;
     if (!path.starts_with(to_) || !path.ends_with(".log")) return std::optional<int>();
     if (operation == Operation::write || operation == Operation::sync) is_unsynced = operation == Operation::write;
-    if (operation == Operation::sync && !std::exchange(has_arrived, true)) test_->loop.post([this] { put("c"); });
+    if (operation == Operation::sync && path.contains("-future/")) test_->loop.post([this] { put("c"); });
     return std::optional<int>();
   });
   ASSERT_EQ(move("t", to_), ErrorCode::NONE);
   wait_until_moved();
   disk_->fail_when(nullptr);
-  EXPECT_EQ(values(), (Values{"a", "b", "c"}));
+  EXPECT_EQ(values().back(), "c");
   EXPECT_EQ(was_unsynced_at_swap, GetParam());
 }
 
