@@ -108,8 +108,11 @@ class Records:
 
     def state(self, partition: int) -> tuple[int, list[int], list[int]]:
         """The leader, the replicas and the ISR, as the first running broker knows them."""
-        with next(broker for broker in self.brokers if broker.running()).connect() as connection:
-            return connection.replicas([TOPIC])[TOPIC].get(partition, (-1, [], []))
+        try:
+            with next(broker for broker in self.brokers if broker.running()).connect() as connection:
+                return connection.replicas([TOPIC])[TOPIC].get(partition, (-1, [], []))
+        except ConnectionError:  # It is starting.
+            return -1, [], []
 
     def logs(self) -> str:
         return "\n".join(broker.log_tail(15) for broker in self.brokers)

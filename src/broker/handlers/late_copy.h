@@ -15,7 +15,9 @@ using RequestKind = transaction::ConnectionOrder::Kind;
 // Returns whether it has closed the request's connection. The client must have its right to `id` already.
 inline bool close_if_late(Broker& broker, Request& request, RequestKind kind, std::string_view id,
                           transaction::Producer producer) {
-  if (!broker.transactions().connection_order().is_late(kind, id, producer, request.connection())) return false;
+  // A copy has the principal and the client id of its repetition. Its address may differ behind a proxy.
+  const std::string client = fmt::format("{} {} {}", request.principal(), request.start().client_id, id);
+  if (!broker.transactions().connection_order().is_late(kind, client, producer, request.connection())) return false;
   request.close("its transactional producer has used a newer connection since, so this request may be a late copy");
   return true;
 }

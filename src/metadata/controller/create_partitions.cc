@@ -41,9 +41,12 @@ Result<void> check_folder_name(const GrowingTopic& topic) {
 }
 
 // A partition that is being reassigned counts with the replicas that it will keep.
-size_t target_replication_factor(const image::Topic& topic) {
+size_t target_replication_factor(const image::Topic& topic, const GrowingTopic& growing) {
   std::vector<size_t> factors;
   for (const auto& [index, partition] : topic.partitions) factors.push_back(partition.replicas().size() - partition.removing().size());
+  // An operator's assignment may follow any of the partitions.
+  const size_t given = growing.assignments && !growing.assignments->empty() ? growing.assignments->front().broker_ids.size() : 0;
+  if (std::ranges::contains(factors, given)) return given;
   return usual_replication_factor(std::move(factors));
 }
 
@@ -65,7 +68,7 @@ Result<MetadataRecords> add_partitions(const Context& context, const GrowingTopi
     return fail(ErrorCode::POLICY_VIOLATION, "Excessively large number of partitions per request.");
   }
   if (current == 0) return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "Topic {} has no partitions in the metadata, so none can be added", topic.name);
-  const size_t replication_factor = target_replication_factor(*found);
+  const size_t replication_factor = target_replication_factor(*found, topic);
   TRY(const auto partitions, topic.assignments ? manual_partitions(context, topic, current, replication_factor)
                                                : place_partitions(context, additional, static_cast<int16_t>(replication_factor)));
   TRY_VOID(context.charge_mutations(partitions.size()));

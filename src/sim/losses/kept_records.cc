@@ -5,6 +5,7 @@
 
 #include <ranges>
 
+#include "log/journal/replay.h"
 #include "log/truncated_files.h"
 #include "protocol/record/reader.h"
 
@@ -60,7 +61,8 @@ void KeptRecords::add_kept(const io::FileSystem& files, const std::string& log_d
     const bool names_folder = lines.contains(is_stray ? folder.name : ".truncated files of " + directory);
     for (const auto entries = files.list(directory).value(); const io::DirectoryEntry& entry : entries) {
       const bool is_truncated = entry.name.ends_with(log::truncated_suffix);
-      if (!is_truncated && !(is_stray && entry.name.ends_with(".log"))) continue;
+      const bool has_records = entry.name.ends_with(".log") || entry.name.ends_with(log::moved_entries_suffix);
+      if (!is_truncated && !(is_stray && has_records)) continue;
       const std::string path = io::join(directory, entry.name);
       const bool is_named = names_folder || (is_truncated && lines.contains(entry.name));
       for (auto& [offset, value] : read_values(files, path)) {

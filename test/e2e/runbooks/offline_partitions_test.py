@@ -24,8 +24,8 @@ def segment(broker):
 
 
 class OfflinePartitions(unittest.TestCase):
-    def begin(self, min_isr):
-        self.cluster = self.enterContext(SeparateRoles())
+    def begin(self, min_isr, settings=None):
+        self.cluster = self.enterContext(SeparateRoles(settings))
         self.first, self.second, self.third = self.cluster.brokers
         self.records = Records(self.cluster.brokers, min_isr=min_isr)
         self.records.write(10)
@@ -47,7 +47,7 @@ class OfflinePartitions(unittest.TestCase):
         self.assertEqual(self.cluster.counter(UNCLEAN_ELECTIONS), 0)
 
     def test_the_longest_log_wins_in_whatever_order_crashed_brokers_return(self):
-        self.begin(min_isr=1)
+        self.begin(min_isr=1, settings={"castellan.log.sync.enable": "false"})
         for order in list(itertools.permutations(self.cluster.brokers))[: effort(2, 6)]:
             size = segment(self.first).stat().st_size
             self.records.write(4)

@@ -44,11 +44,14 @@ class ApiRightsTest(unittest.TestCase):
             for version in sorted({max(first, row.versions[0]), min(last, row.versions[-1])}):
                 for label, rights in choices(row.rights):
                     question = f"{listener} {row.api} v{version} with {label}"
-                    try:
-                        yield question, told(ask(clients[rights], row.api, version, **row.body)) or "0"
-                    except OSError:
-                        clients[rights] = self.enterContext(acls.ConnectionFrom(hosts[rights], port))
-                        yield question, "no answer"
+                    answer = "no answer"
+                    for _ in range(2):  # All connections pose as one transactional producer, so older ones are closed.
+                        try:
+                            answer = told(ask(clients[rights], row.api, version, **row.body)) or "0"
+                            break
+                        except OSError:
+                            clients[rights] = self.enterContext(acls.ConnectionFrom(hosts[rights], port))
+                    yield question, answer
 
     def test_every_api_answers_as_apache_kafka(self):
         node = self.enterContext(acls.guarded(Node(properties=SETTINGS, start=False)))

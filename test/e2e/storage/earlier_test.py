@@ -28,6 +28,13 @@ def setUpModule():
         skip("it is our own past")
 
 
+def wait_for_leaders(node, topics):
+    """A broker takes up its partitions in slices, and responds between them."""
+    partitions = [(topic, index) for topic, content in topics.items() for index in range(len(content["ends"]))]
+    with node.connect(timeout=30) as connection:
+        wait_until(lambda: all(connection.list_offset(*each)[0] == 0 for each in partitions), 30, node.log_tail)
+
+
 class Directories(unittest.TestCase):
     maxDiff = 4000
 
@@ -37,6 +44,7 @@ class Directories(unittest.TestCase):
                 unpack(name, node)
                 node.start()
                 before = expected(name)
+                wait_for_leaders(node, before["topics"])
                 self.assertEqual(contents(node, ["readers"]), before["topics"])
                 last = [(None, b"7")]
                 again = wire.record_batch(last, *before["producer"], base_sequence=7, timestamp=4_102_444_800_000)
