@@ -114,9 +114,9 @@ class Release(unittest.TestCase):
 
     def assert_doctor_finds_nothing(self, *pods):
         for pod in pods:
-            self.assertEqual(
-                kubelet.pods[pod].shell("castellan doctor /run/castellan/server.properties"), "No problems found.\n"
-            )
+            report = json.loads(kubelet.pods[pod].shell("castellan doctor /run/castellan/server.properties --json"))
+            # That note says what a release with ACLs shows to Prometheus.
+            self.assertEqual([one for one in report["findings"] if one["check"] != "anonymous-scrape"], [])
 
     def is_formatted(self, pod):
         return (kubelet.volume_of(self.name, f"data-{pod}") / "log/meta.properties").exists()

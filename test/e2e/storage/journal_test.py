@@ -9,20 +9,9 @@ from lib import wire
 from lib.loop_disk import LoopDisk, cut_power
 from lib.node import Node, wait_until
 from lib.paths import castellan_binary
-from lib.preload import preload
+from lib.slow_journal import with_slow_journal
 
 PARTITIONS = 8
-SLOW_JOURNAL = r"""
-#define _GNU_SOURCE
-#include <dlfcn.h>
-#include <fcntl.h>
-#include <unistd.h>
-/* Each write of the journal takes 150 ms while the node's working directory has the file slow. */
-ssize_t pwrite(int fd, const void* bytes, size_t size, off_t at) {
-  if ((fcntl(fd, F_GETFL) & O_DSYNC) && access("slow", F_OK) == 0) usleep(150000);
-  return ((__typeof__(&pwrite))dlsym(RTLD_NEXT, "pwrite"))(fd, bytes, size, at);
-}
-"""
 
 
 class Journal(unittest.TestCase):
@@ -68,7 +57,7 @@ class Journal(unittest.TestCase):
 
     def test_the_doctor_warns_of_a_disk_that_is_too_slow(self):
         self.node.format()
-        self.node.start(prefix=["env", f"LD_PRELOAD={preload(self.node.folder, SLOW_JOURNAL)}"])
+        self.node.start(prefix=with_slow_journal(self.node))
         self.node.create_topic("t", PARTITIONS)
         self.write(2)
         self.assertNotIn("slow-syncs", self.doctor())

@@ -18,6 +18,7 @@ from lib.loop_disk import LoopDisk
 from lib.node import Node, wait_until
 from lib.page_stage import commit
 from lib.sealed_segments import append, flip_byte, segment
+from lib.slow_journal import with_slow_journal
 
 DESCRIBE_CONFIGS = 32
 BATCH = wire.record_batch([(b"key", b"value")])
@@ -83,6 +84,23 @@ class BrokenNode(AlertCase):
         with self.node.connect() as admin:
             self.assertEqual(admin.set_configs(2, "t", {"min.compaction.lag.ms": "0"}), 0)
         self.assert_fires("CleanerStuck", "DamagedPartitions")
+
+    def test_the_journal_is_slow_and_then_loses_a_file(self):
+        self.start()
+        self.node.create_topic("t")
+        self.node.stop()
+        (self.node.folder / "slow").touch()
+        self.node.start(prefix=with_slow_journal(self.node))
+
+        def is_slow():
+            self.node.produce("t", 0, BATCH)
+            return "SlowSyncs" in self.alerts("firing")
+
+        wait_until(is_slow, 60, self.alerts)
+        self.node.kill()
+        (self.node.data / "castellan.journal.0").unlink()
+        self.node.start()
+        self.assert_fires("JournalDamaged", also=("UncleanElection",))
 
     def test_a_log_cannot_be_recovered(self):
         self.start()
