@@ -3,6 +3,7 @@
 
 // ACLs that are meant to deny something, and cannot.
 
+#include "metadata/authorizer/acl.h"
 #include "metadata/authorizer/unmatchable.h"
 #include "protocol/wire/messages/describe_acls_request.h"
 #include "protocol/wire/messages/describe_acls_response.h"
@@ -19,8 +20,8 @@ void check_acl(const image::AclEntry& acl, Report& report) {
 }
 
 void check_cluster_acls(client::admin::Admin& admin, Report& report) {
-  constexpr int8_t any = 1;
-  constexpr int8_t deny = 2;
+  constexpr int8_t any = std::to_underlying(security::AclPermission::ANY);
+  constexpr int8_t deny = std::to_underlying(security::AclPermission::DENY);
   const wire::DescribeAclsRequest request{any, std::nullopt, any, std::nullopt, std::nullopt, any, deny};
   const auto response = admin.ask<wire::DescribeAclsResponse>("describeAcls", client::admin::Route::broker(), request);
   if (!response) return;  // The other checks have reported a cluster that does not respond.
