@@ -6,6 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "broker/api_table.h"
+#include "broker/membership/handover.h"
 #include "broker/membership/lease.h"
 #include "broker/membership/lifecycle.h"
 #include "broker/observability/metrics.h"
@@ -60,7 +61,7 @@ std::unique_ptr<store::DirectoryThreads> directory_threads_of(const Surroundings
   });
 }
 
-// With ELR, the first controller stores its own value as the cluster's default, which overrides each broker's file.
+// A chosen default of the cluster overrides each broker's file. With ELR, the first controller stores the value of its own file there.
 void warn_if_min_isr_is_shadowed(const config::ServerConfig& file, const config::ServerConfig& effective, const config::ConfigMap& own_dynamic) {
   constexpr config::IntegerKey key = "min.insync.replicas";
   const int64_t wanted = file.values.integer(key), actual = effective.values.integer(key);
@@ -98,7 +99,8 @@ Broker::Broker(Surroundings surroundings, Options options)
                .write_behind = surroundings.write_behind,
                .directory_threads = directory_threads_.get(),
                .is_in_memory = options_.is_in_memory,
-               .journal_id = options_.journal_id},
+               .journal_id = options_.journal_id,
+               .cleaner_bytes = options_.cleaner_bytes},
       metrics_(std::make_unique<Metrics>(options_.metrics ? *options_.metrics : *own_registry_)),
       client_metrics_(std::make_unique<client_metrics::ClientMetrics>(options_.metrics ? *options_.metrics : *own_registry_,
                                                                  static_cast<int32_t>(server().values.integer("telemetry.max.bytes")))),
@@ -124,6 +126,7 @@ Broker::Broker(Surroundings surroundings, Options options)
       moves_(std::make_unique<store::DirectoryMoves>(context_, *partitions_)),
       directory_balancer_(std::make_unique<store::DirectoryBalancer>(context_, *partitions_, *moves_)),
       lease_(std::make_unique<Lease>(*this)),
+      handover_(std::make_unique<Handover>(*this)),
       producer_ids_(std::make_unique<ProducerIds>(*this)),
       topic_creation_(std::make_unique<TopicCreation>(*this)),
       scrub_(std::make_unique<store::Scrub>(context_, *partitions_)),
@@ -268,6 +271,7 @@ void Broker::on_applied(const std::function<void()>& applied) {
   applying_ = false;
   applied_offset_ = image().last_offset;
   lease_->on_image();
+  if (following_ && !stopped_) handover_->on_image();
   if (following_) lifecycle_->on_image();
   else lifecycle_->on_image_before_registration();
   // A broker in a controlled shutdown waits until all others have read the last of its changes, which may be in any image.

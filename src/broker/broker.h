@@ -63,6 +63,7 @@ class ClientMetrics;
 
 namespace castellan::broker {
 
+class Handover;
 class Lease;
 class Lifecycle;
 class Metrics;
@@ -141,6 +142,7 @@ struct Options {
   // It is null without tiered storage.
   std::shared_ptr<tier::Settings> remote_storage;
   size_t fetch_session_bytes = SIZE_MAX;  // share sessions get a quarter of it in addition
+  size_t cleaner_bytes = SIZE_MAX;        // limits the default of log.cleaner.dedupe.buffer.size
 };
 
 class Broker {
@@ -228,6 +230,7 @@ class Broker {
   RefusedBatches& refused_batches() { return *refused_batches_; }  // any reactor
   Lifecycle& lifecycle() { return *lifecycle_; }
   Lease& lease() { return *lease_; }
+  Handover& handover() { return *handover_; }
   ProducerIds& producer_ids() { return *producer_ids_; }
   TopicCreation& topic_creation() { return *topic_creation_; }
   client_metrics::ClientMetrics& client_metrics() { return *client_metrics_; }
@@ -285,6 +288,7 @@ class Broker {
   std::unique_ptr<store::DirectoryMoves> moves_;
   std::unique_ptr<store::DirectoryBalancer> directory_balancer_;
   std::unique_ptr<Lease> lease_;
+  std::unique_ptr<Handover> handover_;
   std::unique_ptr<ProducerIds> producer_ids_;
   std::unique_ptr<TopicCreation> topic_creation_;
   std::unique_ptr<store::Scrub> scrub_;

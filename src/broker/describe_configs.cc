@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "common/base/default_copies.h"
 #include "common/base/parse_number.h"
 #include "broker/observability/loggers.h"
 #include "common/config/describe.h"
@@ -38,8 +39,17 @@ std::vector<config::Entry> describe_loggers(const config::Names* names) {
   return entries;
 }
 
-Result<std::vector<config::Entry>> describe(const config::ServerConfig& file, const image::Image& image, const security::Rights& rights, ResourceType type,
-                                            const std::string& name, const config::Names* names) {
+std::vector<config::Entry> describe_own(const config::ServerConfig& file, const image::Image& image, const config::DynamicSettings& dynamic,
+                                        const config::Names* names) {
+  auto entries = config::describe_broker(file, dynamic, names);
+  const auto factor = std::ranges::find(entries, "default.replication.factor", &config::Entry::name);
+  if (factor != entries.end() && factor->source == config::Source::DEFAULT_CONFIG)
+    config::show_default(*factor, replication_factor_for(image.cluster.count_uncordoned()));
+  return entries;
+}
+
+Result<std::vector<config::Entry>> describe(const config::ServerConfig& file, const image::Image& image, const security::Rights& rights,
+                                            const config::TopicDescriber& topics, ResourceType type, const std::string& name, const config::Names* names) {
   const auto guarded = type == ResourceType::TOPIC   ? security::Resource::topic(name)
                        : type == ResourceType::GROUP ? security::Resource::group(name)
                                                      : security::Resource::cluster();
@@ -49,11 +59,11 @@ Result<std::vector<config::Entry>> describe(const config::ServerConfig& file, co
     case ResourceType::TOPIC:
       if (!store::is_valid_topic_name(name)) return fail(ErrorCode::INVALID_TOPIC_EXCEPTION, "The topic name '{}' is not valid", name);
       if (!image.topics.by_name(name)) return fail(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "The topic '{}' does not exist", name);
-      return config::describe_topic(file, dynamic, image.configs.of_topic(name), names);
+      return topics.describe(image.configs.of_topic(name), image.topics.by_name(name)->replication_factor(), names);
     case ResourceType::BROKER:
       if (name.empty()) return config::describe_cluster(dynamic.cluster, names);
       TRY_VOID(require_own_broker_id(file.node_id, name));
-      return config::describe_broker(file, dynamic, names);
+      return describe_own(file, image, dynamic, names);
     case ResourceType::BROKER_LOGGER:
       if (name.empty()) return fail(ErrorCode::INVALID_REQUEST, "The request names no broker. Give the id of the broker whose loggers you want");
       TRY_VOID(require_own_broker_id(file.node_id, name));
@@ -75,6 +85,7 @@ Result<std::vector<config::Entry>> describe(const config::ServerConfig& file, co
 wire::DescribeConfigsResponse describe_configs(const config::ServerConfig& file, const image::Image& image, const security::Rights& rights,
                                                const wire::DescribeConfigsRequest& request, int16_t version) {
   wire::DescribeConfigsResponse response;
+  const config::TopicDescriber topics(file, {image.configs.of_cluster(), image.configs.of_broker(file.node_id)}, request.include_synonyms);
   for (const auto& resource : request.resources) {
     auto& result = response.results.emplace_back();
     result.resource_type = resource.resource_type;
@@ -82,13 +93,14 @@ wire::DescribeConfigsResponse describe_configs(const config::ServerConfig& file,
     result.error_message.reset();
     // No names at all is asking for all.
     const bool all = !resource.configuration_keys || resource.configuration_keys->empty();
-    auto entries = describe(file, image, rights, static_cast<ResourceType>(resource.resource_type), resource.resource_name,
+    auto entries = describe(file, image, rights, topics, static_cast<ResourceType>(resource.resource_type), resource.resource_name,
                             all ? nullptr : &*resource.configuration_keys);
     if (!entries) {
       result.error_code = static_cast<int16_t>(entries.error().code);
       result.error_message = entries.error().message;
       continue;
     }
+    result.configs.reserve(entries->size());
     for (auto& entry : *entries) {
       auto& to = result.configs.emplace_back();
       to.name = std::move(entry.name);

@@ -44,6 +44,10 @@ class Broker::ReplicaEvents final : public store::ReplicaListener {
     broker_.replication_->isr_changes().ask(partition.id(), wanted);
   }
 
+  void on_isr_changed(Partition& partition, int growth) override {
+    broker_.replication_->isr_changes().on_changed(partition, growth);
+  }
+
   void on_online(Partition& partition) override {
     broker_.moves_->on_reopened(partition);
     broker_.lifecycle_->on_log_online(partition.id());

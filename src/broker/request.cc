@@ -73,8 +73,8 @@ int32_t throttle(Request& request, Duration at_least) {
   return static_cast<int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(wait).count());
 }
 
-void release_within_quotas(Request& request) {
-  if (!request.charge || !request.charge->is_over_quota()) request.release();
+void release_within_quotas(Request& request, Request::Frame frame) {
+  if (!request.charge || !request.charge->is_over_quota()) request.release(frame);
 }
 
 void exempt_from_quotas(Request& request) {

@@ -54,9 +54,10 @@ class Request {
   virtual void count_errors(BytesView /*body*/) {}
   // Its reactor has worked so long for it after Broker::handle returned.
   virtual void count_work(Duration) {}
-  // The request is applied, and only waits. Its connection may hand over the next one. body() is empty afterwards. It does nothing
-  // after the response.
-  virtual void release() {}
+  // The request is applied, and only waits. Its connection may hand over the next one. body() is empty afterwards, unless the
+  // frame is kept. It does nothing after the response.
+  enum class Frame : uint8_t { freed, kept };
+  virtual void release(Frame /*frame*/) {}
   // Returns a place that all requests of the connection share, or null if it does not pipeline. Valid until release().
   virtual std::shared_ptr<void>* connection_state() { return nullptr; }
   virtual void send(wire::OutputChain frame) = 0;           // size, header and body
@@ -96,7 +97,7 @@ using Respond = std::function<void(Result<Response>)>;
 // Replies do this by themselves, but for those with records: settles the charge, mutes the connection, and answers the throttleTimeMs.
 int32_t throttle(Request& request, Duration at_least = Duration::zero());
 // Releases the request, unless its client is over a quota. That client would otherwise get a whole queue for free.
-void release_within_quotas(Request& request);
+void release_within_quotas(Request& request, Request::Frame frame = Request::Frame::freed);
 // What brokers need of each other counts against no quota.
 void exempt_from_quotas(Request& request);
 

@@ -128,6 +128,8 @@ Result<AppendResult> Log::append_batches(BytesView bytes, WallTime now) {
     return unexpected(std::move(appended).error());
   }
   parts_.segments.set_end_offset(result.last_offset + 1);
+  Segment& active = parts_.segments.active();
+  active.verified().add(active.size() - bytes.size(), active.size(), now);
   parts_.is_unchanged_since_clean_stop = false;
   for (const BatchPlace& batch : batches_) {
     const auto aborted = replay_batch(parts_.producers, record::BatchView(bytes.subspan(batch.position, batch.size)));

@@ -65,7 +65,7 @@ struct FetchData {
   // The first batch did not fit into max_bytes and min_one_batch was not asked for: length is 0 then.
   bool first_batch_too_large = false;
 
-  // Set by check_first_batch if the first batch has another leader epoch than the log's cache. The data then is that batch
+  // Set if the first batch has another leader epoch than the log's cache. The data then is that batch
   // alone, and load() returns it with this epoch.
   std::optional<int32_t> corrected_epoch;
 
@@ -127,7 +127,8 @@ class Log {
   // --- read
   // At most max_bytes from the batch that holds `offset` on, of offsets below `limit` (high watermark, last stable offset or log end). Nothing when
   // offset >= limit. With min_one_batch the first batch comes whole, however large. One segment at a time.
-  Result<FetchData> read(int64_t offset, uint32_t max_bytes, int64_t limit, bool min_one_batch);
+  // It checks the batches. With `now`, it skips those that were just written or checked (log/integrity/verified_ranges.h).
+  Result<FetchData> read(int64_t offset, uint32_t max_bytes, int64_t limit, bool min_one_batch, std::optional<WallTime> now = std::nullopt);
   // Aborted transactions that overlap [offset, what `data` holds), for read_committed. CORRUPT_MESSAGE when damage may hide a commit marker.
   Result<std::vector<AbortedTransaction>> aborted_transactions(int64_t offset, const FetchData& data);
 

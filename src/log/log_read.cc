@@ -38,7 +38,7 @@ Result<Bytes> FetchData::load_checked() const {
   return bytes;
 }
 
-Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, bool min_one_batch) {
+Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, bool min_one_batch, std::optional<WallTime> now) {
   if (offset < segments().start_offset() || offset > log_end_offset())
     return fail(ErrorCode::OFFSET_OUT_OF_RANGE, "offset {} is not within the log's {} to {}", offset, segments().start_offset(), log_end_offset());
   limit = std::min(limit, log_end_offset());
@@ -71,7 +71,9 @@ Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, b
     }
     const uint64_t most = std::max<uint64_t>(max_bytes, min_one_batch ? place->size : 0);
     end = std::min(end, place->position + most);
-    TRY(end, integrity().sendable_end(segment, *place, end));
+    TRY(const auto sendable, integrity().find_sendable(segment, *place, end, leader_epochs(), now));
+    end = sendable.end;
+    data.corrected_epoch = sendable.corrected_epoch;
     if (end == place->position) {
       TRY_VOID(integrity().check_readable(offset, std::max(offset, place->base_offset) + 1));
       return fail(ErrorCode::CORRUPT_MESSAGE, "{} cannot be read at byte {}", bytes.path(), place->position);
@@ -103,8 +105,9 @@ Result<std::vector<AbortedTransaction>> Log::aborted_transactions(int64_t offset
   }
   for (auto segment = first; segment != parts_.segments.end(); ++segment) {
     TRY(const auto* entries, segment->second->aborted());
-    for (const AbortedTransaction& entry : *entries) {
-      if (entry.last_offset >= offset && entry.first_offset < upper_bound) {
+    // They are in the order of their markers.
+    for (const AbortedTransaction& entry : std::span(std::ranges::lower_bound(*entries, offset, {}, &AbortedTransaction::last_offset), entries->end())) {
+      if (entry.first_offset < upper_bound) {
         // A recovery that has passed over a damaged commit marker joins that transaction with its producer's next one.
         for (const DamagedRange& range : integrity().damaged_ranges())
           if (range.kind != DamagedRange::Kind::headers && std::max(offset, entry.first_offset) < range.first_offset && range.first_offset < std::min(range.end_offset, entry.last_offset))

@@ -23,11 +23,12 @@ Result<Bytes> load_batch(Log& log, SegmentSet::Iterator segment, const BatchPlac
                        .segment_end_offset = place.last_offset + 1};
   auto bytes = data.load_checked();
   const bool is_damaged = !bytes && bytes.error().code == ErrorCode::CORRUPT_MESSAGE;
-  // The batch may have been intact when it was verified. Only a new verification records its damage.
-  if (is_damaged) segment->second->forget_verified();
-  TRY(const uint64_t end, log.integrity().sendable_end(segment, place, place.position + place.size));
-  if (is_damaged || end < place.position + place.size)
+  // This records the damage, which starts the repair.
+  TRY(const auto sendable,
+      log.integrity().find_sendable(segment, place, place.position + place.size, log.leader_epochs()));
+  if (is_damaged || sendable.end < place.position + place.size)
     return fail(ErrorCode::CORRUPT_MESSAGE, "{} cannot be read at byte {}", segment->second->path(), place.position);
+  if (bytes && sendable.corrected_epoch) record::set_leader_epoch(*bytes, *sendable.corrected_epoch);
   return bytes;
 }
 

@@ -246,21 +246,9 @@ Result<const std::vector<AbortedTransaction>*> Segment::aborted() {
   return &*aborted_;
 }
 
-bool Segment::is_verified(uint64_t begin, uint64_t end) const {
-  return std::ranges::none_of(unverified_, [&](const auto& range) { return range.first < end && begin < range.second; });
-}
-
-void Segment::note_verified(uint64_t begin, uint64_t end) {
-  if (begin == end) return;
-  for (const auto& [from, to] : std::exchange(unverified_, {})) {
-    if (from < begin) unverified_.emplace_back(from, std::min(to, begin));
-    if (end < to) unverified_.emplace_back(std::max(from, end), to);
-  }
-}
-
 void Segment::forget_verified() {
   needs_verification_ = size_ > 0;
-  unverified_.assign(needs_verification_ ? 1 : 0, {0, size_});
+  verified_.clear();
 }
 
 // --- shape
@@ -286,7 +274,7 @@ Result<void> Segment::truncate(uint64_t position, int64_t offset) {
   size_ = position;
   digest_ = position == 0 ? std::optional(0U) : std::nullopt;
   taken_ = std::min(taken_, position);
-  note_verified(position, UINT64_MAX);
+  verified_.clear();
   recent_.clear();
   recent_next_ = 0;
   found_.fill({});

@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 
+#include "log/integrity/verified_ranges.h"
 #include "system/io/file.h"
 #include "log/index_file.h"
 #include "log/segment_scan.h"
@@ -140,9 +141,8 @@ class Segment {
   // Another process has written it, and this one has not read it from start to end yet.
   bool needs_verification() const { return needs_verification_; }
   void set_needs_verification(bool needs) { needs_verification_ = needs; }
-  // Bytes that another process has written are checked before they are sent.
-  bool is_verified(uint64_t begin, uint64_t end) const;
-  void note_verified(uint64_t begin, uint64_t end);
+  // All other bytes are checked before they are sent.
+  VerifiedRanges& verified() { return verified_; }
   void forget_verified();
   OffsetIndex& offset_index() { return offset_index_; }
   TimeIndex& time_index() { return time_index_; }
@@ -185,7 +185,7 @@ class Segment {
   // The last batches looked up elsewhere, so that a reader that stands, or goes on batch by batch, needs no index.
   std::array<BatchPlace, 8> found_;  // of size 0: none
   size_t found_next_ = 0;
-  std::vector<std::pair<uint64_t, uint64_t>> unverified_;  // ranges of bytes
+  VerifiedRanges verified_;
   std::optional<uint32_t> digest_;
   bool needs_verification_ = false;
 };

@@ -113,7 +113,7 @@ Result<std::optional<BatchPlace>> Segment::find_timestamp(int64_t timestamp, int
   TRY_VOID(sane_indexes());
   TRY(const TimeIndex::Entry time_entry, time_index_.find(saturating_subtract(timestamp, 1)));
   TRY(const OffsetIndex::Entry start, offset_index_.find(std::max(time_entry.offset, from_offset)));
-  return walk(start.position, ScanDepth::timestamps, bad,
+  return walk(start.position, ScanDepth::checksums, bad,
               [&](const record::BatchView& batch) { return batch.max_timestamp() >= timestamp && batch.last_offset() >= from_offset; });
 }
 

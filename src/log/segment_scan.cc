@@ -28,6 +28,8 @@ SegmentScanner::SegmentScanner(const io::File& file, uint64_t position, uint64_t
                                ScanDepth depth)
     : file_(file), end_(end), base_offset_(base_offset), next_offset_(next_offset), limit_offset_(limit_offset), depth_(depth), at_(position), batch_position_(position) {}
 
+void SegmentScanner::expect(uint64_t bytes) { next_window_ = std::min<uint64_t>(bytes + record::batch_header_size, largest_window); }
+
 Result<BytesView> SegmentScanner::load(uint64_t position, size_t wanted) {
   const size_t want = std::min<uint64_t>(wanted, end_ - position);
   if (position < window_position_ || position + want > window_position_ + window_.size()) {

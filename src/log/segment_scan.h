@@ -41,6 +41,8 @@ class SegmentScanner {
   // From `position` to `end`; batches there begin at `next_offset` or later and end below `limit_offset`.
   SegmentScanner(const io::File& file, uint64_t position, uint64_t end, int64_t base_offset, int64_t next_offset, int64_t limit_offset, ScanDepth depth);
 
+  // Reads about so many bytes at once.
+  void expect(uint64_t bytes);
   // The next good batch, whole when it was checked (or is a control batch), else at least its header; valid until the next call.
   Result<std::optional<record::BatchView>> next();
   // Calls `visit` with each remaining batch.

@@ -28,7 +28,9 @@ resources:
   requests: {cpu: 500m, memory: 1Gi}
 nodeSelector: {}
 tolerations: []
-affinity: {}  # default: prefer one pod for each Kubernetes node
+# Each pod of a StatefulSet needs a Kubernetes node of its own. false only prefers that, for a test cluster.
+requireSeparateNodes: true
+affinity: {}  # replaces that rule
 
 controllers:
   # Cannot be changed after the installation.

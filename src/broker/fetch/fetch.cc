@@ -3,6 +3,8 @@
 
 #include "broker/fetch/fetch.h"
 
+#include "broker/fetch/fetch_memory.h"
+#include "broker/membership/handover.h"
 #include "common/base/planted_fault.h"
 #include "broker/processor.h"
 #include "log/segment_scan.h"
@@ -45,8 +47,11 @@ PartitionData refused(int32_t index, ErrorCode error) {
   return data;
 }
 
-Result<wire::Records> records_of(const log::FetchData& data, const FetchLimits& limits, FetchResult& result) {
-  TRY(auto records, store::sendable(data));
+// `recent` has the same bytes in memory.
+Result<wire::Records> records_of(const log::FetchData& data, const FetchLimits& limits, FetchResult& result, std::optional<wire::Records> recent = std::nullopt) {
+  const bool may_copy = (recent || data.length < store::copy_below_bytes) && (!limits.memory || limits.memory->take(data.length));
+  if (recent && may_copy) return std::move(*recent);
+  TRY(auto records, store::sendable(data, may_copy));
   if (!records.slices.empty() && !limits.may_block && !store::is_cached(*data.file, data.position, data.length))
     result.cold.push_back({data.file, data.position, data.length});
   return records;
@@ -245,7 +250,7 @@ void read_one(Processor& processor, FetchTarget& target, const FetchLimits& limi
     result.throttled = true;
     return;
   }
-  auto read = log.read(target.offset, most, limit, first);
+  auto read = log.read(target.offset, most, limit, first, processor.context().clock.wall());
   // A segment can exceed segment.bytes (Log::maybe_roll). A follower of Apache Kafka stops at a response of that size.
   if (read && copies) read->length = std::min(read->length, std::max<uint32_t>(log.config().segment_bytes, read->first_size));
   if (read && !from_follower && partition.topic() == store::remote_log_metadata_topic) {
@@ -296,7 +301,7 @@ void read_one(Processor& processor, FetchTarget& target, const FetchLimits& limi
       data.aborted_transactions->push_back({.producer_id = transaction.producer_id, .first_offset = transaction.first_offset});
     }
   }
-  auto records = recent ? Result<wire::Records>(std::move(*recent)) : records_of(*read, limits, result);
+  auto records = records_of(*read, limits, result, std::move(recent));
   if (!records) {
     const Error& error = records.error();
     // An error of the remote tier's cache says nothing about the partition's disk.
@@ -327,14 +332,14 @@ bool has_no_news(const Partition& partition, const FetchTarget& target, const Fe
 }
 
 void note_follower(Processor& processor, const std::vector<FetchTarget>& targets, const FetchLimits& limits) {
-  const bool has_lease = processor.has_lease(processor.now());
+  const bool waits_for_each = !processor.has_lease(processor.now()) || processor.broker().handover().is_expected();
   for (const auto& target : targets) {
     if (!target.partition) continue;
     const auto partition = processor.partitions().lock(target.partition);
     if (!can_read(*partition, target, limits)) continue;
     if (!matches_log(*partition, target) && !planted(Fault::fetch_diverging_counted)) continue;
-    // Without the lease, Produce requests also wait for followers that do not move the high watermark.
-    if (!has_lease && partition->state().follower(NodeId{limits.replica_id})->log_end < target.offset) partition->waiting.look();
+    // Without the lease or before a handover, Produce requests also wait for followers that do not move the high watermark.
+    if (waits_for_each && partition->state().follower(NodeId{limits.replica_id})->log_end < target.offset) partition->waiting.look();
     processor.broker().replication().on_follower_fetch(*partition, follower_fetch_of(target, limits));
   }
 }

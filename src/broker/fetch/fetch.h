@@ -20,6 +20,7 @@
 
 namespace castellan::broker {
 
+class FetchMemory;
 class Processor;
 
 // One partition that a fetch asks for.
@@ -57,6 +58,7 @@ struct FetchLimits {
   bool without_records = false;
   bool continues_session = false;
   bool has_waited = false;  // every partition was there when the fetch came
+  FetchMemory* memory = nullptr;  // none: no limit
 };
 
 struct FetchResult {

@@ -10,6 +10,7 @@
 #include "broker/observability/loggers.h"
 #include "common/config/alter.h"
 #include "common/config/dynamic_listeners.h"
+#include "common/config/min_isr.h"
 #include "metadata/image/image.h"
 #include "protocol/wire/messages/alter_configs_request.h"
 #include "protocol/wire/messages/alter_configs_response.h"
@@ -103,6 +104,10 @@ void alter(Broker& broker, RequestPtr request, RequestBody& body, Form form) {
     } else {
       const auto changes = changes_of(resource);
       done = preprocess(broker, *request, static_cast<ResourceType>(resource.resource_type), resource.resource_name, changes, form, body.validate_only);
+      // A controller of Apache Kafka or of release 1.2.0 would not add the mark.
+      const bool is_cluster = resource.resource_type == static_cast<int8_t>(ResourceType::BROKER) && resource.resource_name.empty();
+      if (is_cluster && config::chooses_one_copy(broker.image().configs.of_cluster(), changes, form == Form::whole))
+        resource.configs.push_back({.name = std::string(config::min_isr_mark_key), .value = "true"});
     }
     if (done && !*done) {
       rest.resources.push_back(std::move(resource));

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // DeleteRecords: moves a log's start, here and at the followers. The answer comes when the new start is on disk here, so that a crash does not
-// bring deleted records back (Apache Kafka answers first), and when every replica that is alive has deleted as much.
+// bring deleted records back (Apache Kafka answers first), and when every replica that is alive or electable has stored as much.
 
 #include "broker/broker.h"
 #include "broker/handlers/handlers.h"
@@ -139,8 +139,8 @@ void handle_delete_records(Broker& broker, RequestPtr request, wire::DeleteRecor
     broker.partitions().store_log_start(partition, [waiting, deletions = deletions](const Result<void>& stored) {
       if (waiting->done()) return;
       for (Deletion* deletion : deletions) {
-        // The records are gone, and the start is stored as soon as there is space: an error would say otherwise.
-        if (stored || io::is_shortage(stored.error())) deletion->stored = true;
+        // After an error the segments are deleted all the same. That frees the space for the client's retry.
+        if (stored) deletion->stored = true;
         else deletion->end(stored.error().code);
       }
       --waiting->unstored_partitions;

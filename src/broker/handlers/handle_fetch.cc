@@ -6,6 +6,7 @@
 
 #include "broker/charge.h"
 #include "broker/fetch/fetch.h"
+#include "broker/fetch/fetch_memory.h"
 #include "broker/handlers/handlers.h"
 #include "broker/fetch/idle_partitions.h"
 #include "broker/metadata_view.h"
@@ -39,9 +40,17 @@ class WaitingFetch : public store::Waiting {
  public:
   WaitingFetch(Processor& processor, RequestPtr request, partition::FetchContext&& context, IdlePartitions* idle, std::vector<FetchTarget>&& targets, const FetchLimits& limits, int64_t min_bytes)
       : Waiting(processor.context().loop, limits.replica_id >= 0 ? store::Sees::log_end : store::Sees::committed, Checked::behind_input),
-        processor_(processor), request_(std::move(request)), context_(std::move(context)), idle_(idle), targets_(std::move(targets)), limits_(limits), min_bytes_(min_bytes) {}
+        processor_(processor), request_(std::move(request)), context_(std::move(context)), idle_(idle), targets_(std::move(targets)), limits_(limits), min_bytes_(min_bytes) {
+    limits_.memory = &memory_;
+  }
 
   bool try_complete() override {
+    const bool is_complete = look_for_records();
+    if (!is_complete) memory_.wait(used_bytes());
+    return is_complete;
+  }
+
+  bool look_for_records() {
     if (answered_) return true;
     if (!just_located_) processor_.refresh();
     add_changed();
@@ -80,6 +89,13 @@ class WaitingFetch : public store::Waiting {
 
  private:
   static constexpr size_t idle_tag = SIZE_MAX;
+
+  // The frame also stands for the strings that were decoded from it.
+  size_t used_bytes() const {
+    constexpr size_t watch_bytes = 64;
+    constexpr size_t partition_bytes = sizeof(FetchTarget) + sizeof(partition::FetchPartition) + sizeof(wire::FetchResponse::PartitionData) + watch_bytes;
+    return 2 * request_->body().size() + targets_.size() * partition_bytes;
+  }
 
   size_t partition_count() const { return targets_.size() + context_.idle_partitions; }
 
@@ -196,6 +212,7 @@ class WaitingFetch : public store::Waiting {
 
   void finish(FetchResult&& result) {
     answered_ = true;
+    memory_.begin_response();
     if (request_->charge && held_back(result)) return;
     Broker& broker = processor_.broker();
     broker.metrics().count_fetched(targets_, result, limits_.replica_id >= 0);
@@ -244,6 +261,7 @@ class WaitingFetch : public store::Waiting {
 
   Processor& processor_;
   RequestPtr request_;
+  FetchMemory memory_{request_->memory()};
   partition::FetchContext context_;
   IdlePartitions* idle_;  // the context owns it; null without a session
   std::vector<FetchTarget> targets_;

@@ -6,13 +6,15 @@
 #include <spdlog/spdlog.h>
 
 #include "broker/broker.h"
+#include "broker/membership/handover.h"
 #include "broker/membership/lease.h"
 #include "common/base/backoff.h"
 #include "metadata/image/image.h"
+#include "protocol/wire/file_settings.h"
+#include "protocol/wire/handover.h"
 #include "replica/manager/replica_manager.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
 #include "protocol/wire/messages/broker_heartbeat_response.h"
-#include "protocol/wire/min_isr_report.h"
 
 namespace castellan::broker {
 
@@ -87,9 +89,11 @@ void Lifecycle::heartbeat() {
   request.unknown_tagged_fields.push_back(wire::encode_log_reports(reports));
   load_reporter_.add_report(request.unknown_tagged_fields);
   if (!reports.empty()) request.unknown_tagged_fields.push_back(wire::encode_log_histories(reports));
-  if (!broker_.image().features.elr_enabled()) {
-    request.unknown_tagged_fields.push_back(wire::encode_min_isr_report(broker_.static_server().values.integer("min.insync.replicas")));
-  }
+  const config::ServerConfig& file = broker_.static_server();
+  wire::FileSettings settings{.min_isr = static_cast<int32_t>(file.values.integer("min.insync.replicas"))};
+  if (file.given.contains("default.replication.factor")) settings.replication_factor = static_cast<int32_t>(file.values.integer("default.replication.factor"));
+  if (broker_.handover().is_expected()) request.unknown_tagged_fields.push_back(wire::encode_handover(broker_.handover().confirmed_notice()));
+  wire::add_file_settings(request.unknown_tagged_fields, settings);
   std::ranges::sort(request.unknown_tagged_fields, {}, &wire::RawTaggedField::tag);
   // A starting broker stays fenced until its last report, so that it leads its partitions when it is ready.
   request.want_fence = state_ == State::catching_up || (!was_ready_ && state_ == State::unfencing && log_reporter_.has_unsent());
@@ -265,6 +269,10 @@ std::string Lifecycle::not_ready_because() const {
 
 void Lifecycle::leave(std::function<void()> done, Duration patience) {
   left_ = std::move(done);
+  broker_.handover().prepare([this, patience] { ask_to_leave(patience); });
+}
+
+void Lifecycle::ask_to_leave(Duration patience) {
   if (state_ == State::idle || state_ == State::registering) return finish_leaving();  // nothing to leave
   if (!broker_.server().values.boolean("controlled.shutdown.enable")) return finish_leaving();
   state_ = State::leaving;

@@ -86,6 +86,7 @@ class Lifecycle {
   void again_in(Duration delay);
   // Later with each attempt.
   void retry();
+  void ask_to_leave(Duration patience);
   void finish_leaving();
 
   Broker& broker_;

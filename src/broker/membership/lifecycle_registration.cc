@@ -5,6 +5,7 @@
 
 #include "broker/broker.h"
 #include "broker/membership/lifecycle.h"
+#include "common/config/min_isr.h"
 #include "common/logging/logger.h"
 #include "metadata/image/image.h"
 #include "protocol/wire/messages/broker_registration_request.h"
@@ -88,6 +89,9 @@ void Lifecycle::register_broker() {
   version.name = image::metadata_version_feature;
   version.min_supported_version = image::MetadataVersion::level_min;
   version.max_supported_version = image::supported_features(unstable).at(version.name).max;
+  request.features.push_back({std::string(image::castellan_broker_feature), 0, 1});
+  if (config::min_isr_in(broker_.static_server().given) != 1)
+    request.features.push_back({std::string(image::default_copies_feature), 0, 1});
   request.rack = broker_.static_server().rack;
   for (const auto& id : directories.online_ids()) request.log_dirs.push_back(id.value);
   request.previous_broker_epoch =

@@ -3,6 +3,7 @@
 
 #include "broker/produce/produce_append.h"
 
+#include "broker/membership/handover.h"
 #include "broker/membership/lease.h"
 #include "broker/membership/lifecycle.h"
 #include "broker/observability/metrics.h"
@@ -55,6 +56,7 @@ class LockedAppend {
     if (processor_.is_reactor_0() && partition_.appends_on_reactor_0() &&
         broker_.partitions().logs().checkpoints_before_append(partition_) != 0)
       return AppendStep::needs_checkpoints;
+    if (!batch_.validated && !batch_.sequenced && must_follow_response()) return AppendStep::needs_earlier_response;
     if (!batch_.validated) return AppendStep::needs_validation;
     const Now now = processor_.now();
     const bool lacks_lease = !is_only_replica() && !processor_.has_lease(now);
@@ -63,8 +65,7 @@ class LockedAppend {
     if (!partition_.log()->segments().is_ready_for_append())
       return processor_.is_reactor_0() ? AppendStep::needs_log_end : AppendStep::needs_reactor_0;
     // This precedes the look at RefusedBatches, which has an earlier request's results before that request ends.
-    if (const auto* earlier = state_.earlier_batches(); earlier && !earlier->may_append(batch_.id, tenure()))
-      return AppendStep::needs_earlier_response;
+    if (batch_.sequenced && must_follow_response()) return AppendStep::needs_earlier_response;
     if (const ErrorCode error = error_of_earlier_batch(now); error != ErrorCode::NONE)
       return refuse_with_log_start({error, std::string(earlier_batch_message)});
     if (may_overtake_first_batch(now))
@@ -78,7 +79,8 @@ class LockedAppend {
     if (state_.acks == -1 && partition_.under_min_isr()) {
       return refuse_with_log_start(
           {ErrorCode::NOT_ENOUGH_REPLICAS,
-           fmt::format("The size of the current ISR of {} is below min.insync.replicas", partition_.name())});
+           fmt::format("The size of the current ISR of {} is below min.insync.replicas, which is {}", partition_.name(),
+                       partition_.state().min_isr())});
     }
     return *batch_.validated ? append(**batch_.validated, now) : refuse_invalid(batch_.validated->error());
   }
@@ -86,6 +88,12 @@ class LockedAppend {
  private:
   bool is_only_replica() const { return partition_.metadata().replicas().size() == 1; }
   LogTenure tenure() const { return {partition_.state().leads_since(), partition_.log_id().number}; }
+
+  bool must_follow_response() {
+    const bool is_retry_recognised = batch_.sequenced && partition_.replicas_recognise_retries();
+    batch_.obstacle = state_.find_obstacle(batch_, tenure(), is_retry_recognised);
+    return batch_.obstacle != nullptr;
+  }
 
   ErrorCode error_of_earlier_batch(Now now) const {
     const RefusedBatches& refused = broker_.refused_batches();
@@ -187,13 +195,15 @@ class LockedAppend {
     batch_.awaits_commit = state_.acks == -1 && !planted(Fault::acks_all_before_isr);
     batch_.awaits_flush = state_.acks == 1 && partition_.awaits_flush(end) && end <= partition_.required_flush_end();
     if (batch_.awaits_flush) partition_.note_flush_waiter();
+    batch_.awaits_isr = state_.acks == 1 && !is_only_replica() && broker_.handover().is_expected() &&
+                        !partition_.state().is_in_whole_isr(end);
     if (!may_acknowledge(end)) batch_.required_offset = end;
   }
 
   // The clock is read again, because the process may have been paused in the append.
   bool may_acknowledge(int64_t end) {
     const bool committed = partition_.log() && partition_.high_watermark() >= end;
-    if (!committed && (batch_.awaits_commit || batch_.awaits_flush)) return false;
+    if (!committed && (batch_.awaits_commit || batch_.awaits_flush || batch_.awaits_isr)) return false;
     if (is_only_replica()) return true;
     const Now now = processor_.now();
     return processor_.has_lease(now) ||

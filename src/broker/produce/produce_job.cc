@@ -17,7 +17,6 @@ namespace castellan::broker {
 namespace {
 
 constexpr std::chrono::microseconds produce_slice{300};
-constexpr std::chrono::milliseconds earlier_response_poll{5};
 constexpr std::string_view slow_disk_message = "The log directory has not responded within the request's timeout.";
 
 // Takes the partitions from the back of `ids`, a few in each turn of the loop.
@@ -87,7 +86,7 @@ bool ProduceJob::append_next(const coordinator::Verdicts* verdicts) {
       return true;
     }
     if (step == AppendStep::needs_verification) validate_ahead_and_verify();
-    else if (step == AppendStep::needs_earlier_response) retry_soon();
+    else if (step == AppendStep::needs_earlier_response) await_end_of(*state_.batches[next_].obstacle);
     else move_to_reactor_0();
     return false;
   }
@@ -143,11 +142,21 @@ void ProduceJob::continue_later() {
   processor_->context().loop.post([self = shared_from_this()] { self->resume(); });
 }
 
-// The earlier request may end on another reactor. This wait is rare, so it polls.
-void ProduceJob::retry_soon() {
+// The earlier request may end on another reactor. Only the deadline owns the job, so it ends with the broker.
+void ProduceJob::await_end_of(ReleasedRequest& earlier) {
   count_time();
-  processor_->context().deadlines.add(clock().monotonic() + earlier_response_poll,
-                                      [self = shared_from_this()] { self->resume(); });
+  store::Context& context = processor_->context();
+  const auto timer = context.deadlines.add(MonotonicTime::never(), [self = shared_from_this()] {});
+  earlier.when_ended([&context, timer, weak = weak_from_this()] {
+    if (weak.expired()) return;
+    context.loop.post([&context, timer, weak] {
+      const auto self = weak.lock();
+      if (!self) return;
+      context.deadlines.cancel(timer);
+      self->resume();
+    });
+  });
+  state_.defer();
 }
 
 void ProduceJob::resume(const coordinator::Verdicts* verdicts) {

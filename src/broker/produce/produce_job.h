@@ -45,7 +45,7 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
   void end_disk_wait();
   void move_to_reactor_0();
   void continue_later();
-  void retry_soon();
+  void await_end_of(ReleasedRequest& earlier);
   void resume(const coordinator::Verdicts* verdicts = nullptr);
   void count_time();
   void finish();

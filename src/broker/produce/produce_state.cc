@@ -18,34 +18,62 @@ void ProducedBatch::refuse(ErrorCode error, std::optional<std::string> message) 
   required_offset = -1;
 }
 
-const UnacknowledgedBatches* ProduceState::earlier_batches() const {
-  const auto* shared = request->connection_state();
-  return shared ? static_cast<const UnacknowledgedBatches*>(shared->get()) : nullptr;
+namespace {
+
+UnacknowledgedBatches* batches_in(const std::shared_ptr<void>* connection_state) {
+  return connection_state ? static_cast<UnacknowledgedBatches*>(connection_state->get()) : nullptr;
+}
+
+}  // namespace
+
+ReleasedRequest* ProduceState::find_obstacle(const ProducedBatch& batch, LogTenure tenure,
+                                             bool is_retry_recognised) const {
+  const UnacknowledgedBatches* earlier =
+      earlier_at_deferral ? &*earlier_at_deferral : batches_in(request->connection_state());
+  return earlier ? earlier->find_obstacle(batch.id, tenure, is_retry_recognised) : nullptr;
 }
 
 // RefusedBatches learns of a refusal only with the response, so the next batch could overtake a refused one.
 void ProduceState::release() {
-  std::shared_ptr<void>* shared = request->connection_state();
+  std::shared_ptr<void>* shared = earlier_at_deferral ? nullptr : request->connection_state();
   const auto is_refused = [](const ProducedBatch& batch) { return batch.response.error_code != 0; };
   if (!shared || (std::ranges::any_of(batches, is_refused) && !planted(Fault::refused_request_released))) return;
-  for (const ProducedBatch& batch : batches) {
-    if (batch.required_offset < 0) continue;
-    if (!appended) appended = std::make_shared<AppendedRequest>();
-    appended->logs.emplace_back(batch.id, batch.tenure);
-  }
-  if (appended) {
-    std::ranges::sort(appended->logs, {}, &std::pair<TopicIdPartition, LogTenure>::first);
-    if (!*shared) *shared = std::make_shared<UnacknowledgedBatches>();
-    static_cast<UnacknowledgedBatches*>(shared->get())->add(appended);
+  const auto waits = [](const ProducedBatch& batch) { return batch.required_offset >= 0; };
+  if (acks != 0 && (std::ranges::any_of(batches, waits) || (*shared && batches_in(shared)->has_waiting()))) {
+    ReleasedRequest::Logs logs;
+    for (const ProducedBatch& batch : batches) logs.emplace_back(batch.id, batch.tenure);
+    announce(*shared, std::move(logs));
   }
   release_within_quotas(*request);
 }
 
+void ProduceState::defer() {
+  const auto has_producer_id = [](const ProducedBatch& batch) { return batch.sequenced.has_value(); };
+  if (earlier_at_deferral || transactional_id || std::ranges::any_of(batches, has_producer_id)) return;
+  std::shared_ptr<void>& shared = *request->connection_state();
+  earlier_at_deferral = *batches_in(&shared);
+  ReleasedRequest::Logs logs;
+  for (const ProducedBatch& batch : batches) logs.emplace_back(batch.id, LogTenure{});
+  announce(shared, std::move(logs));
+  release_within_quotas(*request, Request::Frame::kept);
+}
+
+void ProduceState::announce(std::shared_ptr<void>& connection_state, ReleasedRequest::Logs logs) {
+  released = std::make_shared<ReleasedRequest>(std::move(logs));
+  if (!connection_state) connection_state = std::make_shared<UnacknowledgedBatches>();
+  batches_in(&connection_state)->add(released);
+}
+
 void ProduceState::respond(Processor& processor) {
+  const auto ending = released;
+  send_response(processor);
+  if (ending) ending->end();
+}
+
+void ProduceState::send_response(Processor& processor) {
   RefusedBatches& refused = processor.broker().refused_batches();
   const auto has_failed = [](const ProducedBatch& batch) { return batch.sequenced && batch.response.error_code != 0; };
   if (std::ranges::any_of(batches, has_failed) && refused.must_close(request->connection())) {
-    if (appended) appended->has_ended = true;
     return request->close("the broker has refused too many batches to keep those of this connection in order");
   }
   for (const ProducedBatch& batch : batches) {
@@ -53,7 +81,6 @@ void ProduceState::respond(Processor& processor) {
     if (batch.sequenced && (error != ErrorCode::NONE || !refused.empty()))
       refused.on_response(*batch.sequenced, error, processor.context().clock.monotonic());
   }
-  if (appended) appended->has_ended = true;
   // Without acknowledgement the client learns of a failure by the end of its connection.
   if (acks == 0) {
     for (const ProducedBatch& batch : batches) {

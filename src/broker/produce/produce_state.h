@@ -28,11 +28,13 @@ struct ProducedBatch {
   // In the request's frame, where they are patched. Empty once they are appended or refused.
   std::span<uint8_t> records;
   std::optional<std::expected<record::ValidatedBatch, record::ProduceFailure>> validated;
-  int32_t leader_epoch = -1;     // under which the records were appended
-  LogTenure tenure;              // likewise
-  int64_t required_offset = -1;  // the end of the appended records, until they may be acknowledged
-  bool awaits_commit = false;    // acks=all: the high watermark must pass it
-  bool awaits_flush = false;     // acks=1: a flush must
+  ReleasedRequest* obstacle = nullptr;  // for AppendStep::needs_earlier_response
+  int32_t leader_epoch = -1;            // under which the records were appended
+  LogTenure tenure;                     // likewise
+  int64_t required_offset = -1;         // the end of the appended records, until they may be acknowledged
+  bool awaits_commit = false;           // acks=all: the high watermark must pass it
+  bool awaits_flush = false;            // acks=1: a flush must
+  bool awaits_isr = false;              // acks=1: the ISR must have it, because a handover is expected
 
   void refuse(ErrorCode error, std::optional<std::string> message = std::nullopt);
 };
@@ -44,15 +46,23 @@ struct ProduceState {
   std::optional<std::string> transactional_id;
   wire::ProduceResponse response;  // with the topics, but without their partitions
   std::vector<ProducedBatch> batches;
-  std::shared_ptr<AppendedRequest> appended;  // set once a later request may be handed over
+  std::shared_ptr<ReleasedRequest> released;  // set if later requests must know of this one
+  std::optional<UnacknowledgedBatches> earlier_at_deferral;
 
-  // Returns the earlier batches of the connection that have no response yet, or null.
-  const UnacknowledgedBatches* earlier_batches() const;
+  // Returns a request of the connection whose end this batch must await, or null.
+  ReleasedRequest* find_obstacle(const ProducedBatch& batch, LogTenure tenure, bool is_retry_recognised) const;
   // Lets the connection hand over its next request, unless a batch was refused. All batches must be appended or
   // refused.
   void release();
+  // The same while a batch waits for an earlier response, so that other partitions need not wait too. It does nothing
+  // if a batch has a producer id, because a refusal must then stop the later requests.
+  void defer();
   // Sends what is known, with the addresses of leaders that it names.
   void respond(Processor& processor);
+
+ private:
+  void announce(std::shared_ptr<void>& connection_state, ReleasedRequest::Logs logs);
+  void send_response(Processor& processor);
 };
 
 }  // namespace castellan::broker

@@ -6,6 +6,7 @@
 #include "broker/membership/lease.h"
 #include "broker/processor.h"
 #include "common/base/planted_fault.h"
+#include "protocol/wire/handover.h"
 
 namespace castellan::broker {
 namespace {
@@ -33,8 +34,8 @@ class WaitingProduce : public store::Waiting {
       all &= error.has_value();
       if (error == ErrorCode::NONE) batch.required_offset = -1;
       else if (error) batch.refuse(*error);
-      if (planted(Fault::failure_ends_request_early) && batch.response.error_code != 0 && state_.appended)
-        state_.appended->has_ended = true;
+      if (planted(Fault::failure_ends_request_early) && batch.response.error_code != 0 && state_.released)
+        state_.released->end();
     }
     if (all) {
       state_.respond(processor_);
@@ -65,11 +66,14 @@ class WaitingProduce : public store::Waiting {
     if (!found) return ErrorCode::NOT_LEADER_OR_FOLLOWER;
     // The lease is checked under the same hold as the leadership: a later lease says nothing about this leader epoch.
     const auto partition = processor_.partitions().lock(found);
-    const auto error = batch.awaits_commit ? partition->check_replicated(batch.leader_epoch, batch.required_offset)
-                                           : partition->check_flushed(batch.leader_epoch,
-                                                                      batch.awaits_flush ? batch.required_offset : 0);
+    auto error = batch.awaits_commit
+                     ? partition->check_replicated(batch.leader_epoch, batch.required_offset)
+                     : partition->check_flushed(batch.leader_epoch, batch.awaits_flush ? batch.required_offset : 0);
     if (error && *error != ErrorCode::NONE) return error;
     const Now now = processor_.now();
+    if (batch.awaits_isr && now.monotonic < begun_ + wire::max_handover_wait &&
+        !partition->state().is_in_whole_isr(batch.required_offset))
+      error.reset();
     if (processor_.has_lease(now)) return error;
     lacked_lease_ = true;
     if (!processor_.is_reactor_0()) return std::nullopt;
@@ -101,6 +105,11 @@ class WaitingProduce : public store::Waiting {
 void wait_for_acknowledgement(Processor& processor, ProduceState state) {
   const Now now = processor.now();
   Duration timeout = std::chrono::milliseconds(std::max(state.timeout_ms, 0));
+  const auto any_awaits = [&](bool ProducedBatch::* what) { return std::ranges::any_of(state.batches, what); };
+  if (any_awaits(&ProducedBatch::awaits_isr)) {
+    const bool needs_timeout = any_awaits(&ProducedBatch::awaits_flush) || !processor.has_lease(now);
+    timeout = needs_timeout ? std::max<Duration>(timeout, wire::max_handover_wait) : wire::max_handover_wait;
+  }
   if (!processor.has_lease(now)) {
     // Apache Kafka ignores the timeout with acks=1, so a client may send any.
     if (state.acks == 1) timeout = std::max<Duration>(timeout, Lease::min_wait);

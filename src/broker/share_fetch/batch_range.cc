@@ -58,7 +58,7 @@ Result<BatchRange> read_batch_range(log::Log& log, const share::SharePartition& 
   const bool is_remote = offset < store::remote_read_end(log) && limits.read_remote;
   std::vector<log::AbortedTransaction> aborted;
   if (!is_remote) {
-    TRY(stretch.data, log.read(offset, limits.bytes, end, limits.one_batch_at_least));
+    TRY(stretch.data, log.read(offset, limits.bytes, end, limits.one_batch_at_least, limits.now));
     log::FetchData checked = stretch.data;  // A share consumer needs no corrected leader epoch.
     TRY_VOID(log::check_first_batch(log, checked));
   } else if (auto read =

@@ -33,6 +33,7 @@ struct BatchRangeLimits {
   uint32_t bytes = 0;
   bool one_batch_at_least = false;
   bool read_committed = false;
+  std::optional<WallTime> now;                                                         // see log::Log::read
   std::function<Result<store::RemoteRecords>(const store::RemoteFetch&)> read_remote;  // for a tiered log
 };
 

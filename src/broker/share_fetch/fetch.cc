@@ -134,6 +134,7 @@ class WaitingShareFetch : public store::Waiting {
                                          .bytes = static_cast<uint32_t>(room),
                                          .one_batch_at_least = bytes == limits_.bytes_max,
                                          .read_committed = queue->settings().read_committed,
+                                         .now = surroundings_.context.clock.wall(),
                                          .read_remote = [&](const store::RemoteFetch& fetch) {
                                            return surroundings_.partitions.remote_tier()->read(**partition, fetch);
                                          }});

@@ -99,7 +99,7 @@ class TestRequest : public Request {
   const std::string& principal() const override { return principal_; }
   uint64_t connection() const override { return 1; }
   void mute(Duration time) override { muted = time; }
-  void release() override { released = released || !answered(); }
+  void release(Frame /*frame*/) override { released = released || !answered(); }
   std::shared_ptr<void>* connection_state() override { return connection_place; }
   void send(wire::OutputChain frame) override { answer = frame.to_bytes(); }
   void send_nothing() override { nothing = true; }

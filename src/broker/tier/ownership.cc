@@ -99,7 +99,7 @@ Uuid Ownership::on_upload() {
 
 void Ownership::confirm_removal(io::Done<> done) {
   CHECK(confirmed_at_.has_value() == is_owner());
-  if (confirmed_at_ &&
+  if (confirmed_at_ && !is_observing_ &&
       context_.now().monotonic - *confirmed_at_ < std::min<Duration>(task_interval(), owner_confirmation_time))
     return done({});
   removals_.push_back(std::move(done));
@@ -133,15 +133,16 @@ void Ownership::advance() {
 void Ownership::take(ownership::Accept /*step*/) {
   const objects::Owner owner = check_->object;
   lineage_ = owner.lineage;
+  is_observing_ = false;
   set_standing(Standing::owner);
-  for (const auto& done : std::exchange(removals_, {})) done({});
+  end_removals({});
   // A store may return an older object than the one that this process has written.
   const int64_t written_ms = std::max(owner.written_ms, written_ms_.value_or(owner.written_ms));
   const int64_t age_ms = saturating_subtract(context_.now().wall.milliseconds, written_ms);
   const bool is_old = (!written_ms_ && owner.position.offset < first_offset_) || age_ms >= refresh_interval().count();
   if (is_old || recorded_offset() > owner.owned_offset) {
     return write([this, is_old] {
-      if (is_old) record_owned_offset();
+      if (is_old && context_.now().monotonic >= next_record_) record_owned_offset();
       end_check(refresh_interval());
     });
   }
@@ -149,14 +150,29 @@ void Ownership::take(ownership::Accept /*step*/) {
   end_check(refresh_interval() - std::chrono::milliseconds(std::max<int64_t>(age_ms, 0)));
 }
 
-// The brokers' intervals differ, so that the later ones find a new object, and add no record to the catalog.
+void Ownership::take(ownership::Observe /*step*/) {
+  lineage_ = check_->object.lineage;
+  is_observing_ = true;
+  set_standing(Standing::owner);
+  held_removals_.append_range(std::exchange(removals_, {}));
+  end_check(renewal_period() / 4);
+}
+
+std::chrono::milliseconds Ownership::renewal_period() const {
+  using std::chrono::seconds;
+  return std::clamp<std::chrono::milliseconds>(context_.server().milliseconds("remote.log.manager.task.interval.ms"),
+                                               seconds(1), seconds(30));
+}
+
+// The brokers' intervals differ, so that the later ones find a new object, and write none.
 std::chrono::milliseconds Ownership::refresh_interval() const {
-  return max_refresh_interval - std::chrono::seconds(context_.node_id.value % 59);
+  return renewal_period() - renewal_period() * (context_.node_id.value % 10) / 50;
 }
 
 // No check waits for the catalog. The check that follows the commit copies the offset into the owner object.
 void Ownership::record_owned_offset() {
   if (std::exchange(is_recording_, true)) return;
+  next_record_ = context_.now().monotonic + record_interval;
   const int64_t offset = std::max(context_.image().last_offset.value, check_->object.owned_offset);
   services_.metadata.publish_lineage({.lineage = lineage_, .owned_offset = offset},
                                      [this](const Result<void>& published) {
@@ -233,7 +249,12 @@ void Ownership::write(const std::function<void()>& then) {
 }
 
 void Ownership::fail_removals(const std::string& message) {
-  for (const auto& done : std::exchange(removals_, {})) done(fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}", message));
+  end_removals(fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}", message));
+}
+
+void Ownership::end_removals(const Result<void>& result) {
+  removals_.insert_range(removals_.begin(), std::exchange(held_removals_, {}));
+  for (const auto& done : std::exchange(removals_, {})) done(result);
 }
 
 void Ownership::set_standing(Standing standing) {

@@ -57,15 +57,19 @@ class Ownership final : public objects::Writer::Guard {
     Error last_error;                  // It explains the last result that was not `present`.
   };
 
-  // A copy of running disks is recognised once the position has advanced.
-  static constexpr std::chrono::milliseconds max_refresh_interval = std::chrono::minutes(10);
+  // The catalog keeps each owned offset, so these are rarer than renewals.
+  static constexpr std::chrono::milliseconds record_interval = std::chrono::minutes(10);
 
+  // Returns the time within which a running owner renews its object. That shows a copy of its disks to be one.
+  std::chrono::milliseconds renewal_period() const;
   // Returns the age of the object at which this broker advances the position.
   std::chrono::milliseconds refresh_interval() const;
+  bool may_have_writer(const objects::Owner& object);
   void check();
   void begin_check(bool has_claimed);
   void advance();
   void take(ownership::Accept step);
+  void take(ownership::Observe step);
   void take(ownership::Suspend step);
   void take(ownership::Claim proof);
   void take(ownership::Refuse refusal);
@@ -75,6 +79,7 @@ class Ownership final : public objects::Writer::Guard {
   // Returns the owned offset that this broker has read from the catalog, or -1.
   int64_t recorded_offset() const;
   void fail_removals(const std::string& message);
+  void end_removals(const Result<void>& result);
   void set_standing(Standing standing);
   void end_check(Duration pause);
   TopicId catalog_id() const;
@@ -114,7 +119,11 @@ class Ownership final : public objects::Writer::Guard {
   std::optional<Check> check_;
   bool is_recording_ = false;  // The record of an owned offset is in flight.
   std::optional<Deadlines::Id> next_check_;
-  std::vector<io::Done<>> removals_;  // They wait for a check.
+  std::vector<io::Done<>> removals_;       // They wait for a check.
+  bool is_observing_ = false;              // From the step Observe until Accept.
+  std::vector<io::Done<>> held_removals_;  // They wait for a check that ends in another step than Observe.
+  std::pair<int64_t, MonotonicTime> last_seen_write_{-1, {}};  // the object's time, and since when it has had that
+  MonotonicTime next_record_{INT64_MIN};
 };
 
 }  // namespace castellan::tier

@@ -92,14 +92,25 @@ void Ownership::read_object(Field field, const std::string& prefix, TopicId owne
     check_->evidence.is_other_restore = owner != id_ && objects::is_restored_owner_id(owner);
     check_->evidence.checks_take_over = object->checks_take_over;
     check_->evidence.is_recent = context_.now().wall.milliseconds <= recent_until(*object);
+    if (field == &ownership::Evidence::own_object) check_->evidence.may_have_writer = may_have_writer(*object);
     set(field, Lookup::present);
   };
   client_.download<objects::Owner>(objects::owner_key(prefix, owner), {0, objects::max_cluster_object_bytes},
                                    objects::decode_owner, on_read);
 }
 
+// The second test of the time covers a writer whose clock is ahead.
+bool Ownership::may_have_writer(const objects::Owner& object) {
+  if (written_ms_ || object.position.offset >= first_offset_) return false;
+  const Now now = context_.now();
+  if (last_seen_write_.first != object.written_ms) last_seen_write_ = {object.written_ms, now.monotonic};
+  const auto silence = 2 * renewal_period();
+  return saturating_subtract(now.wall.milliseconds, object.written_ms) < silence.count() &&
+         now.monotonic - last_seen_write_.second < silence;
+}
+
 int64_t Ownership::recent_until(const objects::Owner& object) {
-  return saturating_add(object.written_ms, 2 * max_refresh_interval.count());
+  return saturating_add(object.written_ms, 2 * record_interval.count());
 }
 
 void Ownership::read_described_object() {

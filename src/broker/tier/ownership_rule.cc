@@ -42,11 +42,12 @@ Step by_object(const Evidence& evidence, Step if_own) {
 
 // An owner that uploads keeps its object recent. So an old one may remain from an earlier bucket or prefix.
 Step by_age(const Evidence& evidence) {
-  if (evidence.standing == Standing::owner || evidence.is_recent) return Accept{};
+  const Step if_current = evidence.may_have_writer ? Step(Observe{}) : Accept{};
+  if (evidence.standing == Standing::owner || evidence.is_recent) return if_current;
   if (evidence.catalog == CatalogState::unasked) return Question::catalog;
   if (evidence.catalog == CatalogState::loading) return Wait::catalog;
-  if (evidence.catalog != CatalogState::has_segments) return Accept{};
-  return branch(evidence.segments, Question::segments, Accept{}, Refuse::wrong_store);
+  if (evidence.catalog != CatalogState::has_segments) return if_current;
+  return branch(evidence.segments, Question::segments, if_current, Refuse::wrong_store);
 }
 
 // The catalog has no segment, but it may have lost its records. Only a leader's log shows whether there are none.

@@ -58,6 +58,7 @@ struct Evidence {
   bool is_other_restore = false;  // The restore tool has made its owner id, which is not this cluster's.
   bool checks_take_over = false;  // See objects::Owner.
   bool is_recent = false;         // It cannot remain from an earlier bucket or prefix.
+  bool may_have_writer = false;   // It was renewed a moment ago, but not since this process has started.
   Lookup take_over = Lookup::unasked;
   Position position = Position::unasked;
 
@@ -85,6 +86,8 @@ enum class Question : uint8_t {
 
 // The cluster is the owner.
 struct Accept {};
+// The same, unless this is a copy whose original still runs. The broker removes and renews nothing until it knows.
+struct Observe {};
 // The owner's object is gone. The standing becomes unknown, and the check continues.
 struct Suspend {};
 // The broker writes the owner object, and begins again with `has_claimed`. The value names the proof.
@@ -94,7 +97,7 @@ enum class Refuse : uint8_t { restored, taken_over, from_backup, wrong_store, co
 // The standing stays as it is, and no object is removed.
 enum class Wait : uint8_t { store, denied, catalog, position, older_leader, any_leader };
 
-using Step = std::variant<Question, Accept, Suspend, Claim, Refuse, Wait>;
+using Step = std::variant<Question, Accept, Observe, Suspend, Claim, Refuse, Wait>;
 
 Step decide(const Evidence& evidence);
 Standing standing_after(Refuse refusal);

@@ -47,7 +47,7 @@ void explore(const Evidence& evidence, const Visit& visit) {
 
 void for_each_path(const Visit& visit) {
   for (int standing = 0; standing <= static_cast<int>(Standing::replaced); ++standing) {
-    for (int bits = 0; bits < 256; ++bits) {
+    for (int bits = 0; bits < 512; ++bits) {
       explore({.standing = static_cast<Standing>(standing),
                .is_restored = (bits & 1) != 0,
                .is_first_catalog = (bits & 2) != 0,
@@ -56,7 +56,8 @@ void for_each_path(const Visit& visit) {
                .is_other_cluster = (bits & 64) != 0,
                .is_other_restore = (bits & 128) != 0,
                .checks_take_over = (bits & 16) != 0,
-               .is_recent = (bits & 32) != 0},
+               .is_recent = (bits & 32) != 0,
+               .may_have_writer = (bits & 256) != 0},
               visit);
     }
   }
@@ -114,8 +115,9 @@ TEST(OwnershipRule, only_its_own_current_object_makes_an_owner) {
     const bool is_right_store = seen.standing == Standing::owner || seen.is_recent || seen.segments == present ||
                                 seen.catalog == CatalogState::no_segment ||
                                 seen.catalog == CatalogState::no_tiered_topic;
-    EXPECT_EQ(std::holds_alternative<Accept>(step),
-              seen.own_object == present && has_current_object(seen) && is_right_store);
+    const bool is_owner = seen.own_object == present && has_current_object(seen) && is_right_store;
+    EXPECT_EQ(std::holds_alternative<Accept>(step), is_owner && !seen.may_have_writer);
+    EXPECT_EQ(std::holds_alternative<Observe>(step), is_owner && seen.may_have_writer);
   });
 }
 

@@ -7,8 +7,7 @@
 //   MemoryClaim claim(pool, "User:alice");
 //   TRY_VOID(claim.grow_to(frame_bytes));   // before the memory is allocated
 //
-// The claims of one owner may hold at most as much as remains free, or four times that if they are small. So no owner
-// exhausts the pool, and an owner's large requests leave room for its small ones.
+// memory_ledger.h has the rule for shares and waiters.
 //
 // Errors: INVALID_REQUEST if the claim exceeds the limit of one request. The same code with Cause::busy if it would fit
 // after other requests have ended.
@@ -17,11 +16,12 @@
 
 #pragma once
 
-#include <map>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <string>
 
+#include "common/base/memory_ledger.h"
 #include "common/base/result.h"
 
 namespace castellan {
@@ -30,28 +30,34 @@ class MemoryPool {
  public:
   // A claim of this size is not counted, so most requests take no lock. The number of connections bounds their sum.
   static constexpr size_t uncounted_bytes = 64 << 10;
-  // A claim of this size is small. It holds a Produce request of a client with default settings.
-  static constexpr size_t small_bytes = 2 << 20;
+  static constexpr size_t small_bytes = MemoryLedger::small_bytes;
 
-  // One claim holds at most `request_bytes`, and at most half of `total_bytes`.
-  explicit MemoryPool(size_t total_bytes, size_t request_bytes = SIZE_MAX)
-      : total_bytes_(total_bytes), request_bytes_(std::min(request_bytes, total_bytes / 2)) {}
+  // One claim holds at most `request_bytes`, and at most half of `total_bytes`. The reserve comes in addition.
+  explicit MemoryPool(size_t total_bytes, size_t request_bytes = SIZE_MAX, size_t reserve_bytes = 0)
+      : total_bytes_(total_bytes),
+        request_bytes_(std::min(request_bytes, total_bytes / 2)),
+        ledger_(total_bytes, reserve_bytes) {}
 
+  size_t total_bytes() const { return total_bytes_; }
   size_t request_limit() const { return request_bytes_; }
   size_t used() const;
+  size_t waiters() const;
+  // Returns how often a claim has found no room.
+  uint64_t shortages() const;
 
  private:
   friend class MemoryClaim;
-  enum class Check : uint8_t { none, share };
+  using Lock = std::unique_lock<std::mutex>;
 
-  // Replaces a claim of `before` bytes by one of `after` bytes. Returns false if the owner would exceed its share.
-  bool exchange(const std::string& owner, size_t before, size_t after, Check check);
+  // Serves the waiters, and calls them back after it has unlocked.
+  void serve_waiters(Lock lock);
 
   const size_t total_bytes_;
   const size_t request_bytes_;
   mutable std::mutex mutex_;
-  size_t used_ = 0;
-  std::map<std::string, size_t> by_owner_;
+  MemoryLedger ledger_;
+  std::map<MemoryLedger::Ticket, std::function<void()>> wakers_;  // of the claims that are not served yet
+  uint64_t shortages_ = 0;
 };
 
 class MemoryClaim {
@@ -65,11 +71,23 @@ class MemoryClaim {
     swap(other);
     return *this;
   }
-  ~MemoryClaim() { set(0); }
+  ~MemoryClaim() {
+    if (wait_) stop_waiting();
+    set(0);
+  }
 
   size_t size() const { return size_; }
-  // Raises the claim to at least `bytes`. A failure leaves its size unchanged.
+  bool is_counted() const { return size_ > MemoryPool::uncounted_bytes; }
+  // Raises the claim to at least `bytes`. It passes the waiters. A failure leaves its size unchanged.
   Result<void> grow_to(size_t bytes) { return bytes <= size_ ? Result<void>{} : grow(bytes); }
+  // The same behind the waiters. After Cause::busy the claim waits if `wake` is set, and takes no other call than this
+  // one and stop_waiting. Any thread calls `wake` when this one will succeed.
+  Result<void> grow_in_turn(size_t bytes, std::function<void()> wake);
+  void stop_waiting();
+  // Raises the claim only if the pool is far from full.
+  bool grow_if_spare(size_t bytes);
+  // Lets the claim grow also without room. That is for a response which replaces what the claim has held before.
+  void insist() { insists_ = true; }
   // Sets the size without a check, to release memory or to count memory that cannot be refused.
   void set(size_t bytes);
 
@@ -78,13 +96,23 @@ class MemoryClaim {
   void forget_failure() { failure_.reset(); }
 
  private:
+  struct Wait {
+    MemoryLedger::Ticket ticket;
+    size_t bytes = 0;
+  };
+
+  MemoryLedger::Change change_to(size_t bytes) const;
   Result<void> grow(size_t bytes);
+  std::unexpected<Error> refuse(size_t bytes);
+  bool take_served();
   void swap(MemoryClaim& other) noexcept;
 
   MemoryPool* pool_ = nullptr;
   const std::string* owner_ = nullptr;
   size_t size_ = 0;
   std::optional<Error> failure_;
+  std::optional<Wait> wait_;
+  bool insists_ = false;
 };
 
 }  // namespace castellan

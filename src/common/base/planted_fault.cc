@@ -223,6 +223,7 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {elected_folder_not_created, "elected-folder-not-created", "A broker that is elected without the folder of its replica does not create the folder."},
     {unsynced_topic_stays_eligible, "unsynced-topic-stays-eligible", "The list of a crashed broker's unsynced topics omits a topic."},
     {crashed_replica_not_compared, "crashed-replica-not-compared", "A replica that stays eligible after a crash is elected without the reports of the running logs."},
+    {stopped_report_ignored, "stopped-report-ignored", "An election among the running logs ignores the committed records that a stopped broker has reported."},
 });
 
 // Name by name, so that the enumeration and the table cannot drift apart.

@@ -238,6 +238,7 @@ enum class Fault : uint8_t {
   elected_folder_not_created,
   unsynced_topic_stays_eligible,
   crashed_replica_not_compared,
+  stopped_report_ignored,
   count_,
 };
 

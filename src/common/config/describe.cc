@@ -3,6 +3,10 @@
 
 #include "common/config/describe.h"
 
+#include <ranges>
+
+#include "common/base/default_copies.h"
+#include "common/config/min_isr.h"
 #include "common/config/stored_value.h"
 #include "common/config/synonyms.h"
 #include "common/config/topic_config.h"
@@ -73,19 +77,42 @@ std::optional<std::string> text_in_force(const Key& key, const std::string& give
 
 }  // namespace
 
-std::vector<Entry> describe_topic(const ServerConfig& server, const DynamicSettings& dynamic, const ConfigMap& topic, const Names* names) {
+TopicDescriber::TopicDescriber(const ServerConfig& server, const DynamicSettings& dynamic, bool with_synonyms) : with_synonyms_(with_synonyms) {
   const ServerConfig effective = server.with_dynamic(dynamic.cluster, dynamic.broker);
-  std::vector<Entry> entries;
+  chosen_min_isr_ = min_isr_in(effective.given);
   for (const Key& key : keys_of(Scope::topic)) {
-    auto own = topic.find(key.name);
-    if (!wanted(names, key.name) || (key.internal && own == topic.end())) continue;
-    auto value = own != topic.end() ? text_in_force(key, own->second) : value_text(broker_value_for_topic(effective, key.name));
     std::vector<Synonym> chain;
     if (auto behind = broker_key_of_topic_key(key.name)) chain = broker_chain(server, dynamic, *behind, key.sensitive());
-    if (own != topic.end()) chain.insert(chain.begin(), {std::string(key.name), value, Source::DYNAMIC_TOPIC_CONFIG});
-    entries.push_back(make_entry(key.name, &key, value, std::move(chain)));
+    inherited_.push_back(make_entry(key.name, &key, value_text(broker_value_for_topic(effective, key.name)), std::move(chain)));
+    if (!with_synonyms && key.name != std::string_view(min_isr_key)) inherited_.back().synonyms.clear();
+  }
+}
+
+std::vector<Entry> TopicDescriber::describe(const ConfigMap& topic, size_t replication_factor, const Names* names) const {
+  std::vector<Entry> entries;
+  entries.reserve(names ? std::min(names->size(), inherited_.size()) : inherited_.size());
+  for (const auto& [key, inherited] : std::views::zip(keys_of(Scope::topic), inherited_)) {
+    const auto own = topic.find(key.name);
+    if (!wanted(names, key.name) || (key.internal && own == topic.end())) continue;
+    Entry& entry = entries.emplace_back(inherited);
+    if (own != topic.end()) {
+      if (!entry.sensitive) entry.value = text_in_force(key, own->second);
+      entry.source = Source::DYNAMIC_TOPIC_CONFIG;
+      entry.synonyms.insert(entry.synonyms.begin(), {entry.name, entry.value, entry.source});
+    } else if (key.name == std::string_view(min_isr_key)) {
+      show_default(entry, min_isr_for(chosen_min_isr_, replication_factor));
+    }
+    if (!with_synonyms_) entry.synonyms.clear();
   }
   return entries;
+}
+
+void show_default(Entry& entry, int32_t value) {
+  if (entry.value == std::to_string(value) && (value == 1 || entry.synonyms.front().value != "1")) return;
+  entry.value = std::to_string(value);
+  entry.synonyms.erase(entry.synonyms.begin(), std::ranges::find(entry.synonyms, entry.value, &Synonym::value));
+  if (entry.synonyms.empty()) entry.synonyms.push_back({entry.name, entry.value, Source::DEFAULT_CONFIG});
+  entry.source = entry.synonyms.front().source;
 }
 
 std::vector<Entry> describe_broker(const ServerConfig& server, const DynamicSettings& dynamic, const Names* names) {
@@ -101,7 +128,7 @@ std::vector<Entry> describe_broker(const ServerConfig& server, const DynamicSett
   }
   std::vector<Entry> entries;
   for (auto& [name, value] : values) {
-    if (!wanted(names, name)) continue;
+    if (!wanted(names, name) || name == std::string_view(min_isr_mark_key)) continue;
     const Key* key = broker_key(name);
     bool sensitive = !key || key->sensitive();
     Entry entry = make_entry(name, key, std::move(value), broker_chain(server, dynamic, name, sensitive));
@@ -115,7 +142,7 @@ std::vector<Entry> describe_broker(const ServerConfig& server, const DynamicSett
 std::vector<Entry> describe_cluster(const ConfigMap& cluster, const Names* names) {
   std::vector<Entry> entries;
   for (const auto& [name, text] : cluster) {
-    if (!wanted(names, name)) continue;
+    if (!wanted(names, name) || name == std::string_view(min_isr_mark_key)) continue;
     const Key* key = broker_key(name);
     Synonym synonym{name, text, Source::DYNAMIC_DEFAULT_BROKER_CONFIG};
     if (!key || key->sensitive()) synonym.value.reset();

@@ -4,7 +4,7 @@
 // What DescribeConfigs answers: every key with its value, where the value comes from, and the chain of values behind it (synonyms, the strongest
 // first). Also used by CreateTopics' answer.
 //
-//   auto entries = describe_topic(server, {cluster_map, broker_map}, topic_map, asked_names);
+//   auto entries = TopicDescriber(server, {cluster_map, broker_map}).describe(topic_map, replication_factor, asked_names);
 //
 // `server` is the config as the file gave it (without dynamic settings). `names` = nullptr asks for all. Synonyms are always filled in: the caller
 // leaves them out when the request did not ask. Values of sensitive keys are null already. Entries are sorted by name. Pure.
@@ -60,7 +60,21 @@ struct DynamicSettings {
 
 using Names = std::vector<std::string>;
 
-std::vector<Entry> describe_topic(const ServerConfig& server, const DynamicSettings& dynamic, const ConfigMap& topic, const Names* names = nullptr);
+// Resolves the broker's settings once, for any number of topics.
+class TopicDescriber {
+ public:
+  TopicDescriber(const ServerConfig& server, const DynamicSettings& dynamic, bool with_synonyms = true);
+  std::vector<Entry> describe(const ConfigMap& topic, size_t replication_factor = 1, const Names* names = nullptr) const;
+
+ private:
+  std::vector<Entry> inherited_;  // beside keys_of(Scope::topic)
+  std::optional<int32_t> chosen_min_isr_;
+  bool with_synonyms_;
+};
+
+// Gives the entry the value of common/base/default_copies.h or of the file, and drops the 1 that does not apply.
+void show_default(Entry& entry, int32_t value);
+
 std::vector<Entry> describe_broker(const ServerConfig& server, const DynamicSettings& dynamic, const Names* names = nullptr);
 // BROKER "": only what is set for all brokers.
 std::vector<Entry> describe_cluster(const ConfigMap& cluster, const Names* names = nullptr);

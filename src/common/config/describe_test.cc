@@ -22,7 +22,7 @@ Entry only(std::vector<Entry> entries) {
 }
 Entry topic_entry(std::string name, const ConfigMap& cluster, const ConfigMap& broker, const ConfigMap& topic) {
   Names names{std::move(name)};
-  return only(describe_topic(server(), {cluster, broker}, topic, &names));
+  return only(TopicDescriber(server(), {cluster, broker}).describe(topic, 1, &names));
 }
 Entry broker_entry(std::string name, const ConfigMap& cluster = none, const ConfigMap& broker = none) {
   Names names{std::move(name)};
@@ -106,10 +106,10 @@ TEST(Describe, client_metrics) {
 }
 
 TEST(Describe, everything_is_described_unless_names_are_asked_for) {
-  EXPECT_EQ(describe_topic(server(), {none, none}, {}).size(), 37u);
+  EXPECT_EQ(TopicDescriber(server(), {none, none}).describe({}).size(), 37u);
   EXPECT_EQ(describe_broker(server(), {none, none}).size(), 351u) << "350 and my.own";
   Names nothing;
-  EXPECT_TRUE(describe_topic(server(), {none, none}, {}, &nothing).empty());
+  EXPECT_TRUE(TopicDescriber(server(), {none, none}).describe({}, 1, &nothing).empty());
 }
 
 TEST(Describe, what_was_set_and_is_not_applied_is_not_shown_as_set) {

@@ -58,6 +58,8 @@ hidden("castellan.log.journal.max.bytes", LONG, "-1", LOW, read_only, between(-1
     "Size up to which the journal of each log directory grows. -1 means 256 MiB, or 2 % of the volume if that is less. Below 32768 there is no journal, and each log is synced by itself."),
 hidden("castellan.log.sync.enable", BOOLEAN, "true", HIGH, cluster_wide, any(),
     "Whether a record is on disk before it is committed, for the internal topics and for those that do not set castellan.sync.enable."),
+hidden("castellan.min.insync.replicas.chosen", BOOLEAN, "false", LOW, cluster_wide, any(),
+    "Records that an operator has set the cluster's dynamic min.insync.replicas to 1. That alteration sets it, and DescribeConfigs omits it."),
 hidden("castellan.log.scrub.bytes.per.second", LONG, "2097152", LOW, read_only, at_least(0),
     "Rate at which the broker reads its logs in the background to find corruption. 0 disables the scrub."),
 hidden("castellan.log.write.behind.enable", BOOLEAN, "true", LOW, read_only, any(),

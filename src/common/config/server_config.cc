@@ -5,6 +5,7 @@
 
 #include "common/base/upper_case.h"
 #include "common/config/absolute_path.h"
+#include "common/config/min_isr.h"
 #include "common/config/server_checks.h"
 #include "common/config/stored_value.h"
 #include "common/config/synonyms.h"
@@ -234,6 +235,8 @@ ServerConfig ServerConfig::with_dynamic(const ConfigMap& cluster, const ConfigMa
       const bool of_listener = name.starts_with("listener.name.");
       const Key* key = find_key(Scope::broker, of_listener ? broker_synonyms(name).back() : name);
       if (!key || key->dynamic == Dynamic::read_only || (for_all && key->dynamic == Dynamic::per_broker)) continue;
+      const bool is_min_isr = name == std::string_view(min_isr_key);
+      if (for_all && is_min_isr && has_unchosen_min_isr(settings)) continue;
       if (!changes_at_run_time(name)) {
         if (of_listener) continue;  // Apache Kafka does not read it either.
         effective.warnings.push_back(fmt::format("dynamic setting left out: {} cannot be changed while this node runs; set it in server.properties", name));
@@ -245,6 +248,7 @@ ServerConfig ServerConfig::with_dynamic(const ConfigMap& cluster, const ConfigMa
         continue;
       }
       if (const auto warning = stored_value_warning(*key, text)) effective.warnings.push_back(fmt::format("dynamic setting {}. Change it with kafka-configs.sh", *warning));
+      if (is_min_isr) effective.given.insert_or_assign(name, *value_text(*value));
       if (!of_listener) effective.values.set(AnyKey::named(key->name), std::move(*value));
       else if (sizes_listener(key->name) || key->name == "sasl.enabled.mechanisms") effective.given.insert_or_assign(name, *value_text(*value));
     }

@@ -91,7 +91,7 @@ struct ServerConfig {
   }
 
   // This config with what the cluster's and this broker's dynamic settings say (the image's maps for BROKER "" and for BROKER node_id).
-  // A dynamic value that does not parse is left out, with a warning. The limits of single listeners are in its `given`.
+  // A dynamic value that does not parse is left out, with a warning. The limits of single listeners and a chosen min.insync.replicas are in its `given`.
   ServerConfig with_dynamic(const ConfigMap& cluster, const ConfigMap& broker) const;
 
   // What a key that ends in .ms says. A hundred years at most, so that "for ever" (9223372036854775807) can be counted in nanoseconds too.

@@ -4,6 +4,7 @@
 #include "common/config/topic_config.h"
 
 #include "common/base/check.h"
+#include "common/config/min_isr.h"
 #include "common/config/stored_value.h"
 #include "common/config/synonyms.h"
 
@@ -105,7 +106,7 @@ TopicConfig topic_config(const ServerConfig& server, const ConfigMap& overrides)
   topic.log_append_time = settings.text("message.timestamp.type") == "LogAppendTime";
   topic.min_cleanable_dirty_ratio = settings.real("min.cleanable.dirty.ratio");
   topic.min_compaction_lag_ms = settings.integer("min.compaction.lag.ms");
-  topic.min_insync_replicas = settings.integer32("min.insync.replicas");
+  if (overrides.contains(min_isr_key) || server.given.contains(min_isr_key)) topic.min_insync_replicas = settings.integer32("min.insync.replicas");
   topic.preallocate = settings.boolean("preallocate");
   topic.retention_bytes = settings.integer("retention.bytes");
   topic.retention_ms = settings.integer("retention.ms");

@@ -10,6 +10,7 @@
 
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "common/config/server_config.h"
@@ -52,7 +53,7 @@ struct TopicConfig {
   bool log_append_time = false;          // message.timestamp.type=LogAppendTime
   double min_cleanable_dirty_ratio = 0;
   int64_t min_compaction_lag_ms = 0;
-  int32_t min_insync_replicas = 1;
+  std::optional<int32_t> min_insync_replicas;  // nothing if nobody has chosen it (common/base/default_copies.h)
   bool preallocate = false;
   int64_t retention_bytes = -1;
   int64_t retention_ms = 0;

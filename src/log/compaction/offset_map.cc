@@ -4,29 +4,41 @@
 #include "log/compaction/offset_map.h"
 
 #include <openssl/evp.h>
+#include <openssl/rand.h>
+
+#include <array>
 
 #include "common/base/check.h"
 
 namespace castellan::log {
 namespace {
 
-constexpr size_t first_slots = 1024;
-constexpr double most_filled = 0.9;  // of the table as it stands, before it grows
+constexpr size_t first_slots = 8192;
+constexpr size_t growth = 8;
+constexpr double most_filled = 0.7;  // of the table as it stands, before it grows
+
+std::shared_ptr<EVP_MAC_CTX> make_hasher() {
+  static EVP_MAC* const siphash = EVP_MAC_fetch(nullptr, "SIPHASH", nullptr);
+  CHECK(siphash != nullptr, "OpenSSL has no SipHash");
+  std::shared_ptr<EVP_MAC_CTX> hasher(EVP_MAC_CTX_new(siphash), EVP_MAC_CTX_free);
+  std::array<uint8_t, 16> key{};
+  CHECK(hasher && RAND_bytes(key.data(), key.size()) == 1 && EVP_MAC_init(hasher.get(), key.data(), key.size(), nullptr) == 1);
+  return hasher;
+}
 
 }  // namespace
 
-OffsetMap::OffsetMap(size_t memory_bytes, double load_factor)
-    : most_slots_(std::max<size_t>(memory_bytes / sizeof(Slot), 2)) {
+OffsetMap::OffsetMap(size_t memory_bytes, double load_factor) : most_slots_(std::max<size_t>(memory_bytes / sizeof(Slot), 2)), hasher_(make_hasher()) {
+  if (most_slots_ > first_slots) most_slots_ = most_slots_ / (growth + 1) * growth;
   limit_ = std::clamp<size_t>(static_cast<size_t>(static_cast<double>(most_slots_) * load_factor), 1, most_slots_ - 1);
 }
 
-OffsetMap::Slot OffsetMap::hash(BytesView key) {
-  uint8_t digest[EVP_MAX_MD_SIZE];
-  CHECK(EVP_Digest(key.data(), key.size(), digest, nullptr, EVP_sha256(), nullptr) == 1);
-  Slot slot;
-  std::memcpy(&slot.high, digest, 8);
-  std::memcpy(&slot.low, digest + 8, 8);
-  return slot;
+OffsetMap::Slot OffsetMap::hash(BytesView key) const {
+  std::array<uint64_t, 2> digest{};
+  size_t size = 0;
+  CHECK(EVP_MAC_init(hasher_.get(), nullptr, 0, nullptr) == 1 && EVP_MAC_update(hasher_.get(), key.data(), key.size()) == 1 &&
+        EVP_MAC_final(hasher_.get(), reinterpret_cast<uint8_t*>(digest.data()), &size, sizeof digest) == 1);
+  return {digest[0], digest[1]};
 }
 
 size_t OffsetMap::place(const Slot& key) const {
@@ -36,8 +48,15 @@ size_t OffsetMap::place(const Slot& key) const {
 }
 
 void OffsetMap::grow() {
-  std::vector<Slot> old = std::move(slots_);
-  slots_ = std::vector<Slot>(std::min(std::max(old.size() * 2, first_slots), most_slots_));
+  size_t size = most_slots_;
+  while (size > first_slots && size / growth > slots_.size()) size /= growth;
+  std::vector<Slot> old;
+  try {
+    old = std::exchange(slots_, std::vector<Slot>(size));
+  } catch (const std::bad_alloc&) {
+    most_slots_ = slots_.size();
+    limit_ = used_;
+  }
   for (const Slot& slot : old)
     if (slot.offset >= 0) slots_[place(slot)] = slot;
 }
@@ -45,6 +64,7 @@ void OffsetMap::grow() {
 bool OffsetMap::put(BytesView key, int64_t offset) {
   CHECK(offset >= 0);
   while (slots_.size() < most_slots_ && static_cast<double>(used_ + 1) > static_cast<double>(slots_.size()) * most_filled) grow();
+  if (slots_.empty()) return false;
   Slot slot = hash(key);
   slot.offset = offset;
   Slot& there = slots_[place(slot)];

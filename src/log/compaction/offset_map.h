@@ -1,24 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Key -> latest offset for one round of compaction, in a fixed amount of memory: of a key only 128 bits of its SHA-256 are kept,
-// 24 bytes for each, in an open-addressing table that grows up to its limit. Two keys that hash alike would be taken for one, so the hash is
-// one that nobody can make collide.
+// Key -> latest offset for one round of compaction, in a fixed amount of memory. An open-addressing table has 24 bytes for each key,
+// and grows up to its limit. It keeps only a hash of 128 bits, so two keys that hash alike would be taken for one. The hash is SipHash
+// with a random key, for which a producer cannot construct a collision.
 //
 // One thread at a time.
 
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "common/base/bytes.h"
+
+struct evp_mac_ctx_st;
 
 namespace castellan::log {
 
 class OffsetMap {
  public:
   // Kafka's names: log.cleaner.dedupe.buffer.size and log.cleaner.io.buffer.load.factor.
+  // The old and the new table of a growth fit into `memory_bytes` together. A table that cannot be allocated makes the map full.
   explicit OffsetMap(size_t memory_bytes, double load_factor = 0.9);
 
   // False when the map is full and the key is not in it.
@@ -38,7 +42,7 @@ class OffsetMap {
     uint64_t high = 0, low = 0;
     int64_t offset = -1;  // -1 free
   };
-  static Slot hash(BytesView key);
+  Slot hash(BytesView key) const;
   size_t place(const Slot& key) const;  // of the key, or the free slot where it belongs
   void grow();
 
@@ -47,6 +51,7 @@ class OffsetMap {
   size_t used_ = 0;
   int64_t latest_offset_ = -1;
   std::vector<Slot> slots_;
+  std::shared_ptr<evp_mac_ctx_st> hasher_;
 };
 
 }  // namespace castellan::log

@@ -194,7 +194,6 @@ Result<void> Integrity::finish_verify(VerifyTask& task) {
     if (!task.is_scrub) segment->set_needs_verification(false);
   }
   if (!task.bad) return unexpected(task.bad.error().with_context(task.path + " cannot be checked for damage"));
-  segment->note_verified(task.from.reading.position, task.reading.position);
   if (task.reading.position == segment->size()) compare_with_manifest(at, task.reading);
   return {};
 }
@@ -208,25 +207,6 @@ Result<void> Integrity::verify_now(SegmentSet::Iterator segment) {
 void Integrity::forget_verified() {
   verification_ = {};
   for (const auto& [base_offset, segment] : segments_) segment->forget_verified();
-}
-
-Result<uint64_t> Integrity::sendable_end(SegmentSet::Iterator at, const BatchPlace& place, uint64_t end) {
-  Segment& segment = *at->second;
-  if (!segment.is_verified(place.position, end)) {
-    TRY(const auto file, segment.file());
-    SegmentScanner scanner(*file, place.position, segment.size(), at->first,
-                           place.position == 0 ? at->first : place.base_offset, segment.limit_offset(),
-                           ScanDepth::checksums);
-    while (scanner.end_position() < end) TRY_VOID(scanner.next());
-    if (!scanner.bad().empty() && folder_.is_partition()) TRY_VOID(segment.check_size());
-    for (const BadBytes& bad : scanner.bad()) add(at, bad);
-    segment.note_verified(place.position, scanner.bad().empty() ? scanner.end_position() : scanner.bad()[0].position);
-  }
-  for (const DamagedRange& range : damaged_) {
-    if (range.length > 0 && range.file == segment.path() && range.position + range.length > place.position)
-      end = std::clamp(range.position, place.position, end);
-  }
-  return end;
 }
 
 }  // namespace castellan::log

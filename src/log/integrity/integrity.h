@@ -9,6 +9,7 @@
 #pragma once
 
 #include "log/integrity/manifest.h"
+#include "log/leader_epochs.h"
 #include "log/segment_scan.h"
 #include "log/segment_set.h"
 
@@ -96,8 +97,13 @@ class Integrity {
   Result<void> verify_now(SegmentSet::Iterator segment);
   // A reader has found bad bytes that were good once: everything is checked again before it is sent.
   void forget_verified();
-  // The position up to which the bytes from `place` to `end` are intact.
-  Result<uint64_t> sendable_end(SegmentSet::Iterator segment, const BatchPlace& place, uint64_t end);
+  struct Sendable {
+    uint64_t end = 0;
+    std::optional<int32_t> corrected_epoch;  // of the first batch, which is then the only one
+  };
+  // Returns how far the bytes from `place` to `end` are intact. Without `now`, it checks all of them.
+  Result<Sendable> find_sendable(SegmentSet::Iterator segment, const BatchPlace& place, uint64_t end,
+                                 const LeaderEpochCache& epochs, std::optional<WallTime> now = std::nullopt);
 
   // --- for the other parts of the log
   void note_compacted() { was_compacted_ = true; }
@@ -115,6 +121,8 @@ class Integrity {
 
  private:
   VerifyTask make_task(SegmentSet::Iterator segment, VerifyCursor& cursor, uint64_t max_bytes);
+  Result<Sendable> check_batches(SegmentSet::Iterator segment, const BatchPlace& place, uint64_t end,
+                                 const LeaderEpochCache& epochs, std::optional<WallTime> now);
   void report(DamagedRange range, bool is_accepted);
   void update_manifest();
 

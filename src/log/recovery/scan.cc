@@ -75,7 +75,6 @@ Result<bool> Recovery::verify_small_segment(Segment& segment, const io::File& fi
   TRY_VOID(scanner.for_each([&](const record::BatchView& batch) { reading.add(scanner, batch); }));
   if (!scanner.bad().empty() || reading.has_gaps || reading.next_offset != options_.recovery_point) return false;
   segment.set_needs_verification(false);
-  segment.note_verified(0, segment.size());
   segment.set_digest(reading.digest);
   return true;
 }
@@ -199,7 +198,6 @@ Result<void> Recovery::scan(SegmentSet::Iterator at, std::optional<ScanStart::Re
   log_.segments.set_end_offset(reading.next_offset);
   if (cut) TRY_VOID(truncate(at, *cut));
   TRY_VOID(producers_.end_segment(segment, findings_.rescans, plan_.rewrites_unsynced));
-  segment.note_verified(from.position, segment.size());
   if (start) return {};
   segment.set_needs_verification(false);
   scanned_[at->first] = reading;

@@ -31,7 +31,7 @@ class ScanStartTest : public LogTest {
     log_.reset();
     bench_.files.crash();
     log_ = Log::open(bench_.files, bench_.directory, bench_.config, bench_.options).value();
-    const bool has_skipped = !log_->segments().active().is_verified(0, 1);
+    const bool has_skipped = log_->segments().active().needs_verification();
     EXPECT_EQ(log_->log_end_offset(), expected_end);
     EXPECT_EQ(log_->producers().first_undecided_offset(), 2);
     EXPECT_EQ(log_->segments().active().aborted().value()->size(), 1U);

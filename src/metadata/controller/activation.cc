@@ -3,7 +3,7 @@
 
 #include "metadata/controller/activation.h"
 
-#include "common/config/alter.h"
+#include "metadata/controller/features.h"
 
 namespace castellan::controller {
 
@@ -64,13 +64,8 @@ Result<ControllerResult> activation_records(const Context& context, bool open_tr
   }
   result.notes.push_back(fmt::format("The metadata log is empty: appending {} bootstrap record(s) at metadata.version {}", bootstrap.size(), version.name()));
   std::ranges::move(bootstrap, std::back_inserter(result.records));
-  if (level_of(levels, image::elr_version_feature) > 0) {
-    wire::ConfigRecord record;
-    record.resource_type = static_cast<int8_t>(config::ResourceType::BROKER);
-    record.name = "min.insync.replicas";
-    record.value = std::to_string(context.settings.server->values.integer("min.insync.replicas"));
-    add(result.records, std::move(record));
-  }
+  if (level_of(levels, image::elr_version_feature) > 0)
+    append_cluster_min_isr(context, context.settings.server->values.integer("min.insync.replicas"), false, result.records);
   if (in_transaction) add(result.records, wire::EndTransactionRecord{});
   result.atomic = !in_transaction;
   return result;

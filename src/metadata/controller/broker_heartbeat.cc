@@ -10,12 +10,14 @@
 #include "metadata/controller/balancer/balancer.h"
 #include "metadata/controller/broker_changes.h"
 #include "metadata/controller/brokers.h"
+#include "metadata/controller/features.h"
+#include "metadata/controller/handovers.h"
 #include "metadata/controller/lost_epochs.h"
 #include "metadata/controller/replicas.h"
 #include "metadata/controller/unclean_recovery.h"
+#include "protocol/wire/file_settings.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
 #include "protocol/wire/messages/broker_heartbeat_response.h"
-#include "protocol/wire/min_isr_report.h"
 
 namespace castellan::controller {
 
@@ -49,8 +51,8 @@ class HeartbeatHandler {
         context_.balancer->on_heartbeat(context_.image, broker_, request_.unknown_tagged_fields);
     heartbeats_.touch_session(broker_.id, broker_.epoch, context_.now.monotonic);
     heartbeats_.has_read(broker_, Offset(request_.current_metadata_offset));
-    if (const auto min_isr = wire::decode_min_isr_report(request_.unknown_tagged_fields))
-      heartbeats_.note_static_min_isr(broker_, *min_isr);
+    context_.handovers->on_heartbeat(broker_.id, request_.unknown_tagged_fields);
+    heartbeats_.note_file_settings(broker_, wire::decode_file_settings(request_.unknown_tagged_fields));
     if (context_.changes->has_downgrade() || context_.changes->has_change_of(broker_.id))
       return {.reply = Reply::of(response_)};
     // The epochs come first, because an unfenced broker can be elected without a comparison.
@@ -60,6 +62,7 @@ class HeartbeatHandler {
     if (result.records.empty() && !result.rest)
       append_leader_and_isr_changes(context_, reported_partitions(reported), {}, result.records);
     append_cordoned_directories(result.records);
+    adopt_min_isr_of(context_, broker_, result);
     if (result.rest && response_.is_fenced != broker_.fenced) reply_after(*result.rest);
     else result.reply = Reply::of(response_);
     return result;

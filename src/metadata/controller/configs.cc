@@ -8,6 +8,7 @@
 #include <set>
 
 #include "common/base/parse_number.h"
+#include "common/config/min_isr.h"
 #include "common/config/table.h"
 #include "metadata/controller/topics.h"
 #include "metadata/controller/topics.h"
@@ -25,7 +26,7 @@ using config::ConfigMap;
 using config::Resource;
 using config::ResourceType;
 
-constexpr std::string_view min_isr_key = "min.insync.replicas";
+constexpr std::string_view min_isr_key = config::min_isr_key;
 constexpr std::string_view cordoned_key = "cordoned.log.dirs";
 
 std::optional<std::string_view> value_of(const ConfigMap& settings, std::string_view key) {
@@ -84,8 +85,10 @@ Result<MetadataRecords> alter(const Context& context, const Alteration& alterati
   if (resource.type == ResourceType::TOPIC) TRY_VOID(validate_topic_name(resource.name));
   const config::ServerConfig& server = *context.settings.server;
   const ConfigMap& before = context.image.configs.of({static_cast<int8_t>(resource.type), resource.name});
-  TRY(const ConfigMap after, wholly ? config::alter_wholly(resource, before, alteration.changes, server)
-                                    : config::alter_incrementally(resource, before, alteration.changes, server));
+  TRY(ConfigMap after, wholly ? config::alter_wholly(resource, before, alteration.changes, server)
+                              : config::alter_incrementally(resource, before, alteration.changes, server));
+  if (resource.type == ResourceType::BROKER && resource.name.empty() && config::chooses_one_copy(before, alteration.changes, wholly))
+    after.insert_or_assign(std::string(config::min_isr_mark_key), "true");
   const std::vector<std::string> touched = keys_of(alteration.changes);
   TRY_VOID(check_change_allowed(context, resource, before, after, touched));
   TRY_VOID(check_exists(context, resource));
@@ -166,7 +169,7 @@ void append_config_records(const Context& context, const Resource& resource, con
     if (const auto value = value_of(after, key)) record.value = std::string(*value);
     add(records, std::move(record));
   }
-  if (context.elr_enabled() && keys.contains(std::string(min_isr_key))) {
+  if (context.elr_enabled() && (keys.contains(std::string(min_isr_key)) || keys.contains(std::string(config::min_isr_mark_key)))) {
     wire::ClearElrRecord record;
     if (resource.type == ResourceType::TOPIC) record.topic_name = resource.name;
     add(records, std::move(record));

@@ -25,6 +25,7 @@ namespace castellan::controller {
 
 using image::Image;
 class Balancer;
+class Handovers;
 class Heartbeats;
 class SlicedChanges;
 class SpareRecords;
@@ -59,6 +60,7 @@ struct Context {
   const Heartbeats* heartbeats = nullptr;
   UncleanRecovery* unclean_recovery = nullptr;
   Balancer* balancer = nullptr;
+  Handovers* handovers = nullptr;
   const SlicedChanges* changes = nullptr;   // in progress
   // For how long the request has been postponed. The default is for a caller that cannot postpone requests.
   Duration postponed_for = Duration::max();

@@ -22,6 +22,7 @@
 #include "metadata/authorizer/acl_filter.h"
 #include "metadata/authorizer/authorizer.h"
 #include "metadata/authorizer/tokens.h"
+#include "protocol/wire/handover.h"
 #include "protocol/wire/messages/allocate_producer_ids_request.h"
 #include "protocol/wire/messages/alter_client_quotas_request.h"
 #include "protocol/wire/messages/alter_configs_request.h"
@@ -185,6 +186,11 @@ std::optional<int16_t> strict_mutations_from(wire::ApiKey api) {
   }
 }
 
+// AlterPartition can complete a reassignment.
+bool plans_leaders(wire::ApiKey api) {
+  return api == wire::ApiKey::ELECT_LEADERS || api == wire::ApiKey::ALTER_PARTITION_REASSIGNMENTS || api == wire::ApiKey::ALTER_PARTITION;
+}
+
 }  // namespace
 
 bool Controller::handles(wire::ApiKey api) { return find(api) != nullptr; }
@@ -213,12 +219,13 @@ void Controller::renounce() {
   balance_leaders_.position = elect_unclean_.position = std::nullopt;
   unclean_recovery_ = UncleanRecovery(duration_of(settings_, "castellan.unclean.recovery.timeout.ms"));
   mutation_quotas_.clear();
+  handovers_ = {};
   balancer_ = {};
 }
 
 Context Controller::context(const Image& tip, Now now, Offset next_offset) {
   return {.image = tip, .settings = settings_, .now = now, .next_offset = next_offset, .random = random_, .topic_defaults = &topic_defaults_, .spare_records = &spare_records_,
-          .heartbeats = &heartbeats_, .unclean_recovery = &unclean_recovery_, .balancer = &balancer_, .changes = &changes_};
+          .heartbeats = &heartbeats_, .unclean_recovery = &unclean_recovery_, .balancer = &balancer_, .handovers = &handovers_, .changes = &changes_};
 }
 
 Result<ControllerResult> Controller::activate(const Context& context, bool open_transaction, MetadataRecords bootstrap) {
@@ -244,6 +251,8 @@ ControllerResult Controller::handle(const Request& request, const Context& conte
     charged.mutations = &mutations;
   }
   ControllerResult result = explained(api->handle(charged, heartbeats_, request), context.now.monotonic);
+  if (plans_leaders(request.api) && context.postponed_for < wire::handover_notice_lifetime && !handovers_.may_commit(context, result.records))
+    return {.is_postponed = true};
   if (const auto fits = encode_records(result); !fits) {
     return {.reply = error_reply(request, fits.error()), .notes = {fits.error().message}};
   }
@@ -262,6 +271,7 @@ ControllerResult Controller::explained(ControllerResult result, MonotonicTime no
 
 void Controller::rolled_back(const Image& tip, MonotonicTime now) {
   heartbeats_.rolled_back(tip.cluster, now);
+  handovers_ = {};
   balancer_ = {};
   changes_.clear();
   balance_leaders_.position = elect_unclean_.position = std::nullopt;
@@ -295,7 +305,12 @@ std::optional<ControllerResult> Controller::run_due_timer(const Context& context
   awake(now);
   if (changes_.has_downgrade()) return std::nullopt;
   if (auto fenced = fence_one_stale_broker(context, heartbeats_)) return fenced;
+  if (handovers_.has_due_notices()) return handovers_.take_notices(context);
   const auto elections = [&](Timer& timer, PeriodicElections run) -> ControllerResult {
+    if (!handovers_.may_commit(context, run.records)) {
+      timer.next = now + std::chrono::milliseconds(10);
+      return {};
+    }
     timer.start(now);
     timer.position = run.next;
     if (run.next) timer.next = now + std::chrono::milliseconds(10);
@@ -325,6 +340,7 @@ std::optional<ControllerResult> Controller::run_due_timer(const Context& context
 MonotonicTime Controller::next_deadline() const {
   if (!active_) return MonotonicTime::never();
   if (changes_.has_downgrade()) return awake_ + watch_period_;
+  if (handovers_.has_due_notices()) return awake_;
   return std::min({awake_ + watch_period_, heartbeats_.next_expiry(), no_op_.next, balance_leaders_.next, elect_unclean_.next, remove_tokens_.next, compare_logs_.next,
                    balancer_.next_deadline()});
 }

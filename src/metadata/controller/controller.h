@@ -23,6 +23,7 @@
 #include "metadata/controller/balancer/balancer.h"
 #include "metadata/controller/context.h"
 #include "metadata/controller/delegation_tokens.h"
+#include "metadata/controller/handovers.h"
 #include "metadata/controller/heartbeats.h"
 #include "metadata/controller/mutation_quota.h"
 #include "metadata/controller/sliced_change.h"
@@ -111,6 +112,7 @@ class Controller {
   SlicedChanges changes_;
   UncleanRecovery unclean_recovery_;
   Balancer balancer_;
+  Handovers handovers_;
   Duration watch_period_{0};  // it looks after the sessions so often
   MonotonicTime awake_;       // when it last did
   TopicDefaults topic_defaults_;

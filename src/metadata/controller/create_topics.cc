@@ -125,7 +125,7 @@ Result<void> make_partitions(const Context& context, const NewTopic& topic, cons
   }
   const config::Values& values = context.settings.server->values;
   const int32_t count = topic.num_partitions == -1 ? static_cast<int32_t>(values.integer("num.partitions")) : topic.num_partitions;
-  const int16_t factor = topic.replication_factor == -1 ? static_cast<int16_t>(values.integer("default.replication.factor")) : topic.replication_factor;
+  const auto factor = topic.replication_factor == -1 ? chosen_replication_factor(context) : topic.replication_factor;
   return place_partitions(context, count, factor, sink);
 }
 
@@ -140,7 +140,7 @@ void describe(const Context& context, const config::ConfigMap& settings, int32_t
   const config::DynamicSettings dynamic{configs.of_cluster(), configs.of_broker(context.settings.node_id)};
   const auto work_out = [&] {
     TopicDefaults::Configs described;
-    for (config::Entry& entry : config::describe_topic(*context.settings.server, dynamic, settings)) {
+    for (config::Entry& entry : config::TopicDescriber(*context.settings.server, dynamic, false).describe(settings, replication_factor)) {
       auto& out = described.emplace_back();
       const auto given = settings.find(entry.name);  // told back as it came
       out.value = given != settings.end() && !entry.sensitive ? std::optional(given->second) : std::move(entry.value);
@@ -150,7 +150,7 @@ void describe(const Context& context, const config::ConfigMap& settings, int32_t
     }
     return described;
   };
-  if (settings.empty() && context.topic_defaults != nullptr) result.configs = context.topic_defaults->get(dynamic.cluster, dynamic.broker, work_out);
+  if (settings.empty() && context.topic_defaults != nullptr) result.configs = context.topic_defaults->get(dynamic.cluster, dynamic.broker, replication_factor, work_out);
   else result.configs = work_out();
 }
 

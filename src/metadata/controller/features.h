@@ -21,4 +21,9 @@ ControllerResult update_features(const Context& context, const wire::UpdateFeatu
 // Returns lines for the operator about the brokers whose value changes, or may change.
 std::vector<std::string> append_elr_safety_records(const Context& context, MetadataRecords& records);
 
+// Stores min.insync.replicas for the cluster. A 1 counts as chosen with `is_chosen`, or if this controller's file has the setting.
+void append_cluster_min_isr(const Context& context, int64_t value, bool is_chosen, MetadataRecords& records);
+// Replaces a value of the cluster that nobody chose by the higher one of this broker's file.
+void adopt_min_isr_of(const Context& context, const image::BrokerRegistration& broker, ControllerResult& result);
+
 }  // namespace castellan::controller

@@ -6,9 +6,7 @@
 
 #include <algorithm>
 
-#include "common/base/parse_number.h"
-#include "common/base/trimmed.h"
-#include "common/config/alter.h"
+#include "common/config/min_isr.h"
 #include "metadata/controller/features.h"
 #include "metadata/controller/heartbeats.h"
 #include "metadata/controller/name_list.h"
@@ -16,22 +14,20 @@
 namespace castellan::controller {
 namespace {
 
-constexpr config::IntegerKey min_isr_setting = "min.insync.replicas";
+using config::min_isr_in;
+using config::min_isr_key;
+
 constexpr auto broker_resource_type = static_cast<int8_t>(config::ResourceType::BROKER);
 
 // By broker id. Nothing stands for an unknown value.
 using MinIsrOfBrokers = std::map<std::string, std::optional<int64_t>>;
 
-std::optional<int64_t> min_isr_in(const config::ConfigMap& settings) {
-  const auto found = settings.find(min_isr_setting);
-  return found == settings.end() ? std::nullopt : parse_number<int64_t>(trimmed(found->second));
-}
-
-void append_min_isr_record(const std::string& broker, std::optional<std::string> value, MetadataRecords& records) {
+void append_min_isr_record(const std::string& broker, std::optional<std::string> value, MetadataRecords& records,
+                           std::string_view key = min_isr_key) {
   wire::ConfigRecord record;
   record.resource_type = broker_resource_type;
   record.resource_name = broker;
-  record.name = min_isr_setting;
+  record.name = key;
   record.value = std::move(value);
   add(records, std::move(record));
 }
@@ -39,7 +35,7 @@ void append_min_isr_record(const std::string& broker, std::optional<std::string>
 MinIsrOfBrokers dynamic_min_isr_of_brokers(const Image& image) {
   MinIsrOfBrokers values;
   for (const auto& [resource, settings] : image.configs.resources) {
-    if (resource.type == broker_resource_type && !resource.name.empty() && settings.map->contains(min_isr_setting))
+    if (resource.type == broker_resource_type && !resource.name.empty() && settings.map->contains(min_isr_key))
       values.emplace(resource.name, min_isr_in(*settings.map));
   }
   return values;
@@ -60,17 +56,35 @@ std::vector<std::string> describe_min_isr_changes(const MinIsrOfBrokers& before,
 
 }  // namespace
 
+void append_cluster_min_isr(const Context& context, int64_t value, bool is_chosen, MetadataRecords& records) {
+  append_min_isr_record("", std::to_string(value), records);
+  if (value == 1 && (is_chosen || context.settings.server->given.contains(min_isr_key)))
+    append_min_isr_record("", "true", records, config::min_isr_mark_key);
+  else if (context.image.configs.of_cluster().contains(config::min_isr_mark_key))
+    append_min_isr_record("", std::nullopt, records, config::min_isr_mark_key);
+}
+
+// A higher minimum keeps each member of an ELR complete, so no ELR is cleared.
+void adopt_min_isr_of(const Context& context, const image::BrokerRegistration& broker, ControllerResult& result) {
+  const int32_t wanted = context.heartbeats->file_settings(broker).min_isr.value_or(1);
+  if (wanted <= 1 || !config::has_unchosen_min_isr(context.image.configs.of_cluster())) return;
+  append_cluster_min_isr(context, wanted, true, result.records);
+  result.notes.push_back(fmt::format("min.insync.replicas={} of the file of broker {} now applies to the whole cluster",
+                                     wanted, broker.id));
+}
+
 std::vector<std::string> append_elr_safety_records(const Context& context, MetadataRecords& records) {
   const MinIsrOfBrokers dynamic = dynamic_min_isr_of_brokers(context.image);
   MinIsrOfBrokers before = dynamic;
   std::optional<int64_t> after = min_isr_in(context.image.configs.of_cluster());
   if (!after) {
-    after = context.settings.server->values.integer(min_isr_setting);
+    after = context.settings.server->values.integer(min_isr_key);
     for (const auto& [id, broker] : context.image.cluster.brokers) {
-      const auto entry = before.emplace(std::to_string(id.value), context.heartbeats->static_min_isr(broker)).first;
+      const auto entry =
+          before.emplace(std::to_string(id.value), context.heartbeats->file_settings(broker).min_isr).first;
       after = std::max(after, entry->second);
     }
-    append_min_isr_record("", std::to_string(*after), records);
+    append_cluster_min_isr(context, *after, !dynamic.empty(), records);
   }
   for (const auto& [broker, value] : dynamic) append_min_isr_record(broker, std::nullopt, records);
   return describe_min_isr_changes(before, *after);

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "metadata/controller/test_features.h"
-#include "protocol/wire/min_isr_report.h"
+#include "protocol/wire/file_settings.h"
 
 namespace castellan::controller {
 namespace features_min_isr_test {
@@ -15,7 +15,7 @@ struct Cluster : FeatureCluster {
   void add_reporting_broker(int32_t id, int64_t min_isr) {
     add_broker(id);
     auto request = heartbeat_of(id);
-    request.unknown_tagged_fields.push_back(wire::encode_min_isr_report(min_isr));
+    wire::add_file_settings(request.unknown_tagged_fields, {.min_isr = min_isr});
     heartbeat(request);
   }
   void set(const std::string& broker, const std::string& value) {

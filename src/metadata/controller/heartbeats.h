@@ -28,6 +28,7 @@
 #include "common/base/ids.h"
 #include "common/base/time.h"
 #include "metadata/image/image.h"
+#include "protocol/wire/file_settings.h"
 
 namespace castellan::controller {
 
@@ -91,9 +92,9 @@ class Heartbeats {
   // True once for each broker after a failover or a rollback. Either may have interrupted the elections of its unfencing.
   bool take_elections_due(const Registration& broker) { return std::exchange(know(broker).elections_due, false); }
 
-  // --- min.insync.replicas in the broker's file; unknown for a broker that has not reported it to this controller
-  void note_static_min_isr(const Registration& broker, int32_t value) { know(broker).static_min_isr = value; }
-  std::optional<int32_t> static_min_isr(const Registration& broker) const { return known(broker) ? known(broker)->static_min_isr : std::nullopt; }
+  // --- the broker's file; empty for a broker that has not reported it to this controller
+  void note_file_settings(const Registration& broker, const wire::FileSettings& settings) { know(broker).file_settings = settings; }
+  wire::FileSettings file_settings(const Registration& broker) const { return known(broker) ? known(broker)->file_settings : wire::FileSettings{}; }
 
   // --- who was unregistered while it lived: that process stays out, or the tool that takes a broker out of a cluster would have done nothing
   void unregister(const Registration& broker) { unregistered_.insert_or_assign(broker.id, broker.incarnation_id); }
@@ -106,7 +107,7 @@ class Heartbeats {
     Presence presence = Presence::silent;
     std::optional<Offset> shutdown_offset;
     bool elections_due = true;
-    std::optional<int32_t> static_min_isr;
+    wire::FileSettings file_settings;
   };
 
   MonotonicTime expired_contact(MonotonicTime now) const { return now + (-session_timeout_ - Duration(1)); }

@@ -60,8 +60,17 @@ class LogComparison {
     };
     const Candidate* electable = find_best([](const Candidate& each) { return each.is_electable; });
     if (!electable) return {Action::wait, last_leader_->id};
+    // A broker that has stopped since its report may have shown that the running logs lack committed records.
+    const Candidate* stopped = best_of([&](const Candidate& each) {
+      return each.state == reported && each.is_down && !each.is_unregistered && extends_last(each) &&
+             !is_proven_to_cover(*electable, each.log.whole());
+    });
+    if (stopped && stopped->log.history.high_watermark > electable->log.end.offset &&
+        !planted(Fault::stopped_report_ignored))
+      return {Action::wait, stopped->id};
     if (const Candidate* late = first({pending}); late && may_wait(timeouts_for_pending_report))
       return {Action::wait_until_timeout, late->id};
+    if (stopped && may_wait(1)) return {Action::wait_until_timeout, stopped->id};
     const Candidate* best = find_best([](const Candidate& /*each*/) { return true; });
     for (const Candidate& each : input_.candidates) {
       const bool is_due = each.is_expected || each.is_restarting || (&each == best && best != electable);

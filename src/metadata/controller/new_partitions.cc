@@ -3,6 +3,8 @@
 
 #include "metadata/controller/new_partitions.h"
 
+#include "common/base/default_copies.h"
+#include "metadata/controller/heartbeats.h"
 #include "metadata/controller/placement.h"
 #include "metadata/controller/replicas.h"
 
@@ -15,6 +17,8 @@ std::vector<NodeId> node_ids(std::span<const int32_t> ids) {
 }
 
 namespace {
+
+bool is_leaving(const image::BrokerRegistration& broker) { return broker.in_controlled_shutdown && !broker.fenced; }
 
 // Into a state that is used again and again: a topic may have thousands. False when none of the replicas is active.
 bool fill_partition(const Context& context, std::span<const NodeId> replicas, PartitionState& state) {
@@ -39,13 +43,26 @@ std::optional<PartitionState> new_partition(const Context& context, const std::v
   return state;
 }
 
-Result<void> place_partitions(const Context& context, int32_t partitions, int16_t replication_factor, const PartitionSink& sink) {
+std::optional<int16_t> chosen_replication_factor(const Context& context) {
+  constexpr config::IntegerKey key = "default.replication.factor";
+  if (context.settings.server->given.contains(key)) return static_cast<int16_t>(context.settings.server->values.integer(key));
+  std::optional<int32_t> highest;
+  for (const auto& [id, broker] : context.image.cluster.brokers) highest = std::max(highest, context.heartbeats->file_settings(broker).replication_factor);
+  return highest.transform([](int32_t factor) { return static_cast<int16_t>(factor); });
+}
+
+Result<void> place_partitions(const Context& context, int32_t partitions, std::optional<int16_t> chosen_factor, const PartitionSink& sink) {
+  const size_t brokers = context.image.cluster.count_uncordoned();
+  const int16_t replication_factor = chosen_factor.value_or(replication_factor_for(brokers));
+  // A restart must neither lower the default factor of a topic, nor make its creation fail.
+  size_t staying = 0;
+  for (const auto& [id, broker] : context.image.cluster.brokers) staying += !is_leaving(broker) && !broker.all_directories_cordoned();
+  const bool needs_leaving = !chosen_factor && std::cmp_less(staying, replication_factor);
   std::vector<UsableBroker> usable;
   for (const auto& [id, broker] : context.image.cluster.brokers) {
     // On its way out it would get replicas that it must give up again. Once it is gone it is a fenced broker like any other: in a
     // rolling restart topics with as many replicas as there are brokers can be made all the time.
-    const bool leaving = broker.in_controlled_shutdown && !broker.fenced;
-    if (leaving || broker.all_directories_cordoned()) continue;
+    if ((is_leaving(broker) && !needs_leaving) || broker.all_directories_cordoned()) continue;
     usable.push_back({.id = id, .rack = broker.rack, .fenced = !context.is_active(broker)});
   }
   PartitionState state;

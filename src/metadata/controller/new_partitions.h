@@ -19,7 +19,10 @@ std::optional<PartitionState> new_partition(const Context& context, const std::v
 Result<std::vector<PartitionState>> place_partitions(const Context& context, int32_t partitions, int16_t replication_factor);
 // The same one after another: the state is lent. When it fails, `sink` may have had some already.
 using PartitionSink = std::function<void(const PartitionState&)>;
-Result<void> place_partitions(const Context& context, int32_t partitions, int16_t replication_factor, const PartitionSink& sink);
+// Without a factor, that of common/base/default_copies.h applies.
+Result<void> place_partitions(const Context& context, int32_t partitions, std::optional<int16_t> chosen_factor, const PartitionSink& sink);
+// Returns default.replication.factor of this controller's file, or else the highest of the brokers' files.
+std::optional<int16_t> chosen_replication_factor(const Context& context);
 
 std::vector<NodeId> node_ids(std::span<const int32_t> ids);
 

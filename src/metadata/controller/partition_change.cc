@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "common/base/default_copies.h"
+
 namespace castellan::controller {
 
 namespace {
@@ -73,9 +75,11 @@ class Change {
     target_.adding.clear();
   }
 
+  int32_t min_isr() const { return rules_.min_isr_of(target_.replicas, target_.adding); }
+
   void work_out_elr() {
     // The leader caps the minimum by the partition's own replicas too.
-    if (std::ssize(target_.isr) >= std::min<int64_t>(rules_.min_isr, std::ssize(target_.replicas))) {
+    if (std::ssize(target_.isr) >= std::min<int64_t>(min_isr(), std::ssize(target_.replicas))) {
       elr_.clear();
       return;
     }
@@ -114,7 +118,7 @@ class Change {
     if (has(elr_, elected.leader) || target_.is_recovery_clean) {  // clean: it has everything that was acknowledged
       target_.isr = {elected.leader};
       std::erase(elr_, elected.leader);
-      if (rules_.min_isr <= 1) elr_.clear();  // It commits records alone.
+      if (min_isr() <= 1) elr_.clear();  // It commits records alone.
     }
     if (target_.is_recovery_clean) target_.recovery = image::LeaderRecoveryState::RECOVERED;
     record_.leader = elected.leader.value;
@@ -191,6 +195,11 @@ class Change {
 };
 
 }  // namespace
+
+int32_t PartitionRules::min_isr_of(const NodeIds& replicas, const NodeIds& adding) const {
+  if (!needs_default_copies || !std::ranges::all_of(replicas, needs_default_copies)) return min_isr;
+  return std::max(min_isr, min_isr_for(std::nullopt, without(replicas, adding).size()));
+}
 
 bool has_no_complete_replica(const PartitionState& partition) {
   if (partition.leader != no_node || !partition.elr.empty()) return false;

@@ -63,6 +63,11 @@ struct PartitionRules {
   int32_t min_isr = 1;
   bool elr_enabled = false;
   std::function<bool(NodeId)> acceptable_broker;  // as acceptable_leader, whatever the replica's directory
+  // Whether that broker registered image::default_copies_feature. Null if an operator has chosen min_isr.
+  std::function<bool(NodeId)> needs_default_copies;
+
+  // Returns the minimum that each possible leader applies. An ELR is complete only if no leader commits with fewer.
+  int32_t min_isr_of(const NodeIds& replicas, const NodeIds& adding) const;
 };
 
 // The partition has no leader, and each replica may lack committed records.

@@ -7,7 +7,9 @@
 #include <functional>
 #include <set>
 
+#include "common/base/default_copies.h"
 #include "common/base/planted_fault.h"
+#include "common/config/min_isr.h"
 #include "metadata/controller/new_partitions.h"
 #include "metadata/controller/replicas.h"
 #include "metadata/controller/unclean_recovery.h"
@@ -63,7 +65,9 @@ PartitionState start_of_reassignment(const Context& context, const image::Topic&
   PartitionState start = now;
   std::erase_if(start.replicas,
                 [&](NodeId id) { return image::contains(now.adding, id) && !image::contains(now.isr, id) && !image::contains(now.elr, id); });
-  return std::ssize(start.replicas) < effective_integer(context, topic.name, "min.insync.replicas") ? start : now;
+  const image::Configs& configs = context.image.configs;
+  const int64_t by_default = min_isr_for(config::chosen_min_isr(configs.of_topic(topic.name), configs.of_cluster()), now.replicas.size());
+  return std::ssize(start.replicas) < std::max(by_default, effective_integer(context, topic.name, "min.insync.replicas")) ? start : now;
 }
 
 Changed reassign(const Context& context, const image::Topic& topic, const PartitionKey& key, const PartitionState& now, const std::vector<int32_t>& replicas,

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "common/config/min_isr.h"
 #include "metadata/controller/unclean_recovery.h"
 
 namespace castellan::controller {
@@ -44,12 +45,20 @@ DirectoryId default_directory(const Context& context, NodeId id) {
 }
 
 PartitionRules rules_for(const Context& context, const image::Topic& topic, const PartitionState& partition) {
+  std::function<bool(NodeId)> needs_default_copies;
+  if (!config::chosen_min_isr(context.image.configs.of_topic(topic.name), context.image.configs.of_cluster())) {
+    needs_default_copies = [&context](NodeId id) {
+      const image::BrokerRegistration* broker = context.image.cluster.broker(id);
+      return broker != nullptr && broker->features.contains(image::default_copies_feature);
+    };
+  }
   return {.acceptable_leader = [&context, &partition](NodeId id) { return is_acceptable_leader(context, partition, id, {}); },
           .default_directory = [&context](NodeId id) { return default_directory(context, id); },
           .version = context.metadata_version(),
           .min_isr = static_cast<int32_t>(effective_integer(context, topic.name, "min.insync.replicas")),
           .elr_enabled = context.elr_enabled(),
-          .acceptable_broker = [&context](NodeId id) { return find_acceptable_broker(context, id, {}) != nullptr; }};
+          .acceptable_broker = [&context](NodeId id) { return find_acceptable_broker(context, id, {}) != nullptr; },
+          .needs_default_copies = std::move(needs_default_copies)};
 }
 
 void append_leader_and_isr_changes(const Context& context, std::span<const PartitionKey> partitions, const BrokerGoing& going, MetadataRecords& records) {

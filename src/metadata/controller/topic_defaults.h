@@ -19,20 +19,20 @@ class TopicDefaults {
  public:
   using Configs = std::vector<wire::CreateTopicsResponse::CreatableTopicConfigs>;
 
-  // What `work_out` said for the same dynamic settings the last time.
+  // What `work_out` said for the same dynamic settings and replication factor the last time.
   template <class WorkOut>
-  const Configs& get(const config::ConfigMap& cluster, const config::ConfigMap& broker, WorkOut&& work_out) {
-    if (!known_ || cluster != cluster_ || broker != broker_) {
+  const Configs& get(const config::ConfigMap& cluster, const config::ConfigMap& broker, int16_t replication_factor, WorkOut&& work_out) {
+    if (replication_factor != replication_factor_ || cluster != cluster_ || broker != broker_) {
       configs_ = work_out();
       cluster_ = cluster;
       broker_ = broker;
-      known_ = true;
+      replication_factor_ = replication_factor;
     }
     return configs_;
   }
 
  private:
-  bool known_ = false;
+  int16_t replication_factor_ = 0;
   config::ConfigMap cluster_;
   config::ConfigMap broker_;
   Configs configs_;

@@ -7,6 +7,7 @@
 
 #include "common/config/alter.h"
 #include "common/config/table.h"
+#include "protocol/wire/handover.h"
 
 namespace castellan::image {
 
@@ -146,7 +147,11 @@ Result<void> apply(Image& image, const wire::RemoveDelegationTokenRecord& record
   return {};
 }
 
-Result<void> apply(Image&, const wire::NoOpRecord&, Offset) { return {}; }
+Result<void> apply(Image& image, const wire::NoOpRecord& record, Offset offset) {
+  if (const auto leader = wire::decode_handover<int32_t>(record.unknown_tagged_fields)) image.cluster.handover_notices.set(NodeId{*leader}, offset);
+  return {};
+}
+
 Result<void> apply(Image&, const wire::ZkMigrationStateRecord&, Offset) { return {}; }
 Result<void> apply(Image&, const wire::BeginTransactionRecord&, Offset) { return {}; }
 Result<void> apply(Image&, const wire::EndTransactionRecord&, Offset) { return {}; }

@@ -25,4 +25,10 @@ bool BrokerRegistration::all_directories_cordoned() const {
   return std::ranges::all_of(log_dirs, [&](DirectoryId id) { return std::ranges::find(*cordoned_log_dirs, id) != cordoned_log_dirs->end(); });
 }
 
+size_t Cluster::count_uncordoned() const {
+  size_t count = 0;
+  for (const auto& [id, broker] : brokers) count += !broker.all_directories_cordoned();
+  return count;
+}
+
 }  // namespace castellan::image

@@ -32,6 +32,13 @@ struct Endpoint {
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
 
+// Castellan's brokers register these features with the levels 0 to 1, and no cluster finalizes them. Every controller stores unknown
+// features, so each fact ends with its registration.
+// The broker recognises the retries of pipelined batches, and confirms handovers.
+inline constexpr std::string_view castellan_broker_feature = "castellan.broker.version";
+// As a leader it needs at least the copies of common/base/default_copies.h, because its file lacks min.insync.replicas=1.
+inline constexpr std::string_view default_copies_feature = "castellan.default.copies";
+
 struct BrokerRegistration {
   NodeId id = no_node;
   BrokerEpoch epoch{-1};
@@ -72,11 +79,15 @@ struct Cluster {
   // Where each broker's RegisterBrokerRecord stands in the log (in a snapshot: the snapshot's last offset). A broker is
   // caught up when it has read that far. Not part of the metadata itself.
   PersistentMap<NodeId, Offset> registration_offsets;
+  // Where each broker's last notice of a handover stands in the log (protocol/wire/handover.h). No snapshot has them.
+  PersistentMap<NodeId, Offset> handover_notices;
   // Which broker registered a directory; a directory has one owner.
   PersistentMap<DirectoryId, NodeId> directory_owners;
 
   const BrokerRegistration* broker(NodeId id) const { return brokers.find(id); }
   const ControllerRegistration* controller(NodeId id) const { return controllers.find(id); }
+  // Returns the number of brokers that may get new replicas, now or after their next start.
+  size_t count_uncordoned() const;
 };
 
 }  // namespace castellan::image

@@ -105,6 +105,8 @@ class Partition {
   DirectoryId directory_of(NodeId replica) const;
 
   bool is_reassigning() const { return counts_[3] + counts_[4] > 0; }
+  // Without the replicas that a reassignment adds.
+  size_t replication_factor() const { return replicas().size() - adding().size(); }
   bool has_preferred_leader() const { return counts_[0] > 0 && replicas()[0] == leader_; }
   PartitionState state() const;
   // The same into a state that is used again, which saves its allocations.

@@ -31,6 +31,8 @@ struct Topic {
   PersistentMap<int32_t, Partition> partitions;
 
   const Partition* partition(int32_t index) const { return partitions.find(index); }
+  // Returns that of partition 0, as Apache Kafka's tools do.
+  size_t replication_factor() const { return partition(0) ? partition(0)->replication_factor() : 0; }
 
   friend bool operator==(const Topic&, const Topic&) = default;
 };

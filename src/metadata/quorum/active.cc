@@ -131,6 +131,8 @@ void MetadataLoop::decide(WorkPtr work) {
   auto result = controller_->handle(work->decoded, context);
   if (needs_fetchers) return ask_quorum_for_fetchers(std::move(work));
   if (result.is_postponed) return postpone(std::move(work));
+  // A heartbeat may bring the report or the confirmation that a postponed request waits for.
+  if (work->decoded.api == wire::ApiKey::BROKER_HEARTBEAT && !postponed_.empty()) retry_postponed_ = begun;
   if (metrics_ && work->received != MonotonicTime{}) metrics_->decided(work->request.api_key, begun - work->received, now().monotonic - begun);
   if (wanted && (wanted->second || !result.records.empty())) return ask_quorum_to_upgrade(std::move(work), wanted->first, wanted->second);
   log_decision(*work, base.tip(), result);

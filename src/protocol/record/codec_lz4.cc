@@ -44,27 +44,37 @@ class Lz4Compressor final : public Compressor {
     CHECK(!LZ4F_isError(LZ4F_createCompressionContext(&context_, LZ4F_VERSION)));
     preferences_.frameInfo.blockSizeID = LZ4F_max64KB;
     preferences_.frameInfo.blockMode = LZ4F_blockIndependent;
+    preferences_.autoFlush = 1;
     // Kafka's default level, 9, means its fast compressor; every other level the slow one.
     preferences_.compressionLevel = level == default_level || level == 9 ? 0 : level;
   }
   ~Lz4Compressor() override { LZ4F_freeCompressionContext(context_); }
 
+  // Each call of the library needs room for a whole block, so it gets whole blocks.
   void write(BytesView bytes, Bytes& out) override {
-    begin(out);
-    while (!bytes.empty()) {  // in pieces, so that the room asked for stays small
-      const BytesView piece = bytes.first(std::min<size_t>(bytes.size(), 64 << 10));
+    while (!bytes.empty()) {
+      const BytesView piece = bytes.first(std::min(bytes.size(), block_bytes - block_.size()));
       bytes = bytes.subspan(piece.size());
-      append(out, LZ4F_compressBound(piece.size(), &preferences_), [&](uint8_t* to, size_t room) {
-        return LZ4F_compressUpdate(context_, to, room, piece.data(), piece.size(), nullptr);
-      });
+      block_.insert(block_.end(), piece.begin(), piece.end());
+      if (block_.size() == block_bytes) compress_block(out);
     }
   }
   void finish(Bytes& out) override {
-    begin(out);
+    compress_block(out);
     append(out, LZ4F_compressBound(0, &preferences_), [&](uint8_t* to, size_t room) { return LZ4F_compressEnd(context_, to, room, nullptr); });
   }
 
  private:
+  static constexpr size_t block_bytes = 64 << 10;
+
+  void compress_block(Bytes& out) {
+    begin(out);
+    if (block_.empty()) return;
+    append(out, LZ4F_compressBound(block_.size(), &preferences_),
+           [&](uint8_t* to, size_t room) { return LZ4F_compressUpdate(context_, to, room, block_.data(), block_.size(), nullptr); });
+    block_.clear();
+  }
+
   void begin(Bytes& out) {
     if (std::exchange(started_, true)) return;
     append(out, LZ4F_HEADER_SIZE_MAX, [&](uint8_t* to, size_t room) { return LZ4F_compressBegin(context_, to, room, &preferences_); });
@@ -81,6 +91,7 @@ class Lz4Compressor final : public Compressor {
 
   LZ4F_cctx* context_ = nullptr;
   LZ4F_preferences_t preferences_{};
+  Bytes block_;
   bool started_ = false;
 };
 

@@ -104,20 +104,18 @@ void IsrChanges::on_result(const TopicIdPartition& id, const partition::AlterPar
                            const partition::AlterPartitionResult& result) {
   auto* partition = partitions_.hosted(id);
   if (!partition) return;
-  const size_t before = partition->state().isr().size();
   if (result.error != ErrorCode::NONE) metrics_.failed_isr_updates.add();
   if (result.error == ErrorCode::FENCED_LEADER_EPOCH && partition->state().is_pending(asked)) on_fenced_leader_epoch();
-  auto effects = partition->state().on_altered(context_.now().monotonic, asked, result);
-  const size_t after = partition->state().isr().size();
-  if (after < before) metrics_.isr_shrinks.add();
-  if (after > before) metrics_.isr_expands.add();
-  if (effects.isr_changed) {
-    std::string members;
-    for (const NodeId member : partition->state().isr())
-      members += fmt::format("{}{}", members.empty() ? "" : ", ", member);
-    logging::server.info("{}: the ISR is now {}", partition->name(), members);
-  }
-  partitions_.act(*partition, std::move(effects));
+  partitions_.act(*partition, partition->state().on_altered(context_.now().monotonic, asked, result));
+}
+
+void IsrChanges::on_changed(const store::Partition& partition, int growth) {
+  if (growth < 0) metrics_.isr_shrinks.add();
+  if (growth > 0) metrics_.isr_expands.add();
+  std::string members;
+  for (const NodeId member : partition.state().isr())
+    members += fmt::format("{}{}", members.empty() ? "" : ", ", member);
+  logging::server.info("{}: the ISR is now {}", partition.name(), members);
 }
 
 }  // namespace castellan::fetcher

@@ -20,6 +20,7 @@ struct AlterPartitionResponse;
 
 namespace castellan::store {
 struct Context;
+class Partition;
 class ReplicaManager;
 }  // namespace castellan::store
 
@@ -35,6 +36,8 @@ class IsrChanges {
   // Replaces what was asked for before and not sent yet.
   void ask(const TopicIdPartition& id, partition::AlterPartition wanted);
   void forget(const TopicIdPartition& id) { waiting_.erase(id); }
+  // Counts and logs a change that has taken effect.
+  void on_changed(const store::Partition& partition, int growth);
 
   // The controller has a later leader epoch than this broker's metadata, so another broker may lead the partition.
   std::function<void()> on_fenced_leader_epoch;

@@ -64,6 +64,7 @@ struct Context {
   WriteGroup* write_group = nullptr;              // this reactor's; its Processor sets it
   bool is_in_memory = false;                      // No log directory survives a power failure, so nothing is synced.
   uint64_t journal_id = 0;                        // for a journal that is new
+  size_t cleaner_bytes = SIZE_MAX;                // limits the default of log.cleaner.dedupe.buffer.size
 
   // The threads of the log directory that has the path.
   io::Workers& workers_for(std::string_view path, DiskWork work) {

@@ -26,6 +26,8 @@ class ReplicaListener {
   virtual void on_reconfigured(Partition& /*partition*/) {}
   // The leader wants another ISR, so the controller must be asked.
   virtual void on_isr_wanted(Partition& /*partition*/, const partition::AlterPartition& /*wanted*/) {}
+  // That ISR is in force. The response of the controller or the metadata has shown it, whichever came first.
+  virtual void on_isr_changed(Partition& /*partition*/, int /*growth*/) {}
 
   // It serves again, or for the first time after a recovery.
   virtual void on_online(Partition& /*partition*/) {}

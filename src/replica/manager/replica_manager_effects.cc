@@ -20,6 +20,7 @@ void ReplicaManager::act(Partition& partition, partition::Effects effects) {
   }
   if (effects.high_watermark_moved || effects.isr_changed || effects.low_watermark_moved) partition.waiting.look();
   else if (effects.followers_changed) partition.waiting.look_at_log_end();
+  if (effects.isr_growth) listener_.on_isr_changed(partition, *effects.isr_growth);
   if (!effects.alter) return;
   if (!partition.mutex.held_elsewhere()) return listener_.on_isr_wanted(partition, *effects.alter);
   post(partition, [this, wanted = std::move(*effects.alter)](Partition& same) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "common/base/default_copies.h"
 #include "common/base/planted_fault.h"
 
 namespace castellan::partition {
@@ -60,9 +61,10 @@ bool must_register_as_crashed(const Eligibility& eligibility, FolderState state)
   return may_lack_records(state) && eligibility.replicas > 1 && eligibility.counts_as_complete();
 }
 
-bool is_in_sync(const Eligibility& eligibility, int min_insync_replicas, bool has_maybe_committed_records) {
+bool is_in_sync(const Eligibility& eligibility, std::optional<int32_t> min_insync_replicas,
+                bool has_maybe_committed_records) {
   if (eligibility.leader == no_node || !std::ranges::contains(eligibility.isr, eligibility.self)) return false;
-  const size_t needed = std::min(static_cast<size_t>(min_insync_replicas), eligibility.replicas);
+  const size_t needed = std::min<size_t>(min_isr_for(min_insync_replicas, eligibility.replicas), eligibility.replicas);
   return !has_maybe_committed_records || eligibility.isr.size() >= needed;
 }
 

@@ -60,7 +60,8 @@ bool is_folder_due(const Eligibility& eligibility, FolderState state);
 bool must_register_as_crashed(const Eligibility& eligibility, FolderState state);
 // Returns whether the folder of a replica that serves is whole again. An ISR below the minimum does not advance the
 // high watermark, so records that may be committed keep the folder's state until then.
-bool is_in_sync(const Eligibility& eligibility, int min_insync_replicas, bool has_maybe_committed_records);
+bool is_in_sync(const Eligibility& eligibility, std::optional<int32_t> min_insync_replicas,
+                bool has_maybe_committed_records);
 
 struct LogOutline {
   int64_t start = 0;

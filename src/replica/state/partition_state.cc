@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "common/base/check.h"
+#include "common/base/default_copies.h"
 #include "common/base/planted_fault.h"
 
 namespace castellan::partition {
@@ -29,6 +30,7 @@ void Effects::add(Effects&& more) {
   low_watermark_moved |= more.low_watermark_moved;
   followers_changed |= more.followers_changed;
   if (more.alter) alter = std::move(more.alter);
+  if (more.isr_growth) isr_growth = more.isr_growth;
 }
 
 void PartitionState::open(int64_t log_end, int64_t high_watermark) {
@@ -59,6 +61,8 @@ Effects PartitionState::apply(MonotonicTime now, const PartitionMetadata& metada
   if (role_ != Role::NONE && metadata.partition_epoch < metadata_.partition_epoch) return effects;  // seen already
   const bool is_new_term = role_ == Role::NONE || metadata.leader_epoch > metadata_.leader_epoch;
   effects.isr_changed = metadata.isr != metadata_.isr;
+  if (effects.isr_changed && pending_ && metadata.partition_epoch > metadata_.partition_epoch && std::ranges::is_permutation(metadata.isr, *pending_))
+    effects.isr_growth = static_cast<int>(std::ssize(metadata.isr) - std::ssize(metadata_.isr));
   if (metadata.partition_epoch > metadata_.partition_epoch) pending_.reset();  // whatever was asked, this is the answer
   metadata_ = metadata;
 
@@ -161,6 +165,7 @@ Effects PartitionState::on_altered(MonotonicTime now, const AlterPartition& aske
       if (result.leader_epoch > metadata_.leader_epoch) return effects;  // stays pending until the metadata of that epoch comes
       pending_.reset();
       effects.isr_changed = metadata_.isr != result.isr;
+      if (effects.isr_changed) effects.isr_growth = static_cast<int>(std::ssize(result.isr) - std::ssize(metadata_.isr));
       // The response omits the ELR. Until the metadata shows it, it may have each member of the previous ISR.
       for (ReplicaInfo& replica : metadata_.replicas) replica.may_be_in_elr |= in_isr(replica.id);
       metadata_.isr = result.isr;
@@ -206,7 +211,7 @@ int64_t PartitionState::low_watermark(int64_t own_log_start) const {
   int64_t lowest = own_log_start;
   for (const auto& [id, follower] : followers_) {
     const auto info = std::ranges::find_if(metadata_.replicas, [&](const ReplicaInfo& replica) { return replica.id == id; });
-    if (info != metadata_.replicas.end() && info->is_active) lowest = std::min(lowest, follower.log_start);
+    if (info != metadata_.replicas.end() && (info->is_active || info->may_be_in_elr || in_isr(id))) lowest = std::min(lowest, follower.log_start);
   }
   return lowest;
 }
@@ -231,10 +236,16 @@ std::optional<ErrorCode> PartitionState::check_replicated(int64_t end) const {
   return static_cast<int32_t>(pending_ ? maximal_isr().size() : metadata_.isr.size()) < min_isr() ? ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND : ErrorCode::NONE;
 }
 
+bool PartitionState::is_in_whole_isr(int64_t end) const {
+  if (high_watermark_ >= end || check_append() == ErrorCode::NONE) return high_watermark_ >= end;
+  return std::ranges::all_of(maximal_isr(), [&](NodeId id) { return !follower(id) || follower(id)->log_end >= end; });
+}
+
 // A member of the ELR counts, so nothing is committed without it. That holds under Apache Kafka's controllers too.
 int32_t PartitionState::min_isr() const {
   const auto counts = [this](const ReplicaInfo& replica) { return !replica.is_added || replica.may_be_in_elr || in_isr(replica.id); };
-  return std::min(metadata_.min_insync_replicas, static_cast<int32_t>(std::ranges::count_if(metadata_.replicas, counts)));
+  const auto replicas = static_cast<int32_t>(std::ranges::count_if(metadata_.replicas, counts));
+  return std::min(min_isr_for(metadata_.min_insync_replicas, replicas), replicas);
 }
 
 bool PartitionState::in_isr(NodeId replica) const { return contains(metadata_.isr, replica); }

@@ -40,7 +40,7 @@ struct PartitionMetadata {
   std::vector<ReplicaInfo> replicas;
   std::vector<NodeId> isr;
   bool is_recovering = false;  // elected uncleanly: the leader confirms that it has recovered
-  int32_t min_insync_replicas = 1;
+  std::optional<int32_t> min_insync_replicas = 1;  // nothing: that of common/base/default_copies.h
 };
 
 // A request to the controller for another ISR. The caller batches them; the answer goes to on_altered.
@@ -75,6 +75,7 @@ struct Effects {
   bool low_watermark_moved = false;  // a follower has deleted more than before
   bool followers_changed = false;    // their fetch sessions and on_time must visit the partition again
   std::optional<AlterPartition> alter;
+  std::optional<int> isr_growth;  // Set when a change that this leader asked for takes effect.
 
   void add(Effects&& more);
 };
@@ -146,7 +147,7 @@ class PartitionState {
   bool is_altering() const { return pending_.has_value(); }
   // It is the request whose response this leader waits for.
   bool is_pending(const AlterPartition& asked) const;
-  // The lowest log start among the replicas that are alive, which is how far a DeleteRecords has come.
+  // The lowest log start among the replicas that are alive or electable, which is how far a DeleteRecords has come.
   int64_t low_watermark(int64_t own_log_start) const;
 
   // The epoch a client or follower believes in; -1 is not checked. FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH or NONE.
@@ -157,6 +158,8 @@ class PartitionState {
   ErrorCode check_append() const;
   // After it, for the records below `end`: none while they are not committed, then NONE or NOT_ENOUGH_REPLICAS_AFTER_APPEND.
   std::optional<ErrorCode> check_replicated(int64_t end) const;
+  // Returns whether each member of the ISR has the records below `end`, also if they are too few to commit them.
+  bool is_in_whole_isr(int64_t end) const;
   // min.insync.replicas, or the number of replicas where that is less. A new replica counts once it is in the ISR or the ELR.
   int32_t min_isr() const;
 

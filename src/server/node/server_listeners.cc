@@ -6,6 +6,7 @@
 #include "broker/membership/lifecycle.h"
 #include "common/logging/logger.h"
 #include "common/metrics/table.h"
+#include "metadata/authorizer/rights.h"
 #include "replica/manager/replica_manager.h"
 #include "server/node/descriptors.h"
 #include "server/node/listeners/address_families.h"
@@ -40,6 +41,11 @@ Result<std::unique_ptr<net::Listener>> Server::open_listener(const config::Liste
   options.limits = connection_limits(broker_ ? broker_->server() : *config_, listener.name);
   options.metrics = &metrics_;
   options.memory = request_memory_;
+  options.may_act_as_node = [this](const net::ConnectionInfo& client) {
+    const auto authorizer = metadata_->authorizer();
+    return security::Rights(authorizer.get(), client.principal, client.remote_host)
+        .has(security::AclOperation::CLUSTER_ACTION);
+  };
   options.free_descriptor = [this] { return open_files_.close_one(); };
   if (&reactor == &reactor_) {
     options.group = broker_listener_group_;
@@ -83,7 +89,7 @@ Result<void> Server::bind_listeners() {
   broker_listener_group_ = std::make_shared<net::ListenerGroup>(request_bytes);
   controller_listener_group_ = std::make_shared<net::ListenerGroup>(request_bytes);
   const MemoryLimits memory = memory_limits(*config_, usable_memory());
-  request_memory_ = std::make_shared<MemoryPool>(memory.all_requests, memory.one_request);
+  request_memory_ = std::make_shared<MemoryPool>(memory.all_requests, memory.one_request, memory.cluster_requests);
   metrics_.on_read([pool = request_memory_](metrics::Readings& to) {
     to.gauge(metric::castellan_request_memory_bytes, static_cast<double>(pool->used()));
   });

@@ -225,7 +225,9 @@ Result<void> Server::open_broker() {
   broker::Options options;
   options.server = config_;
   options.remote_storage = remote_storage_;
-  options.fetch_session_bytes = memory_limits(*config_, usable_memory()).fetch_sessions;
+  const MemoryLimits memory = memory_limits(*config_, usable_memory());
+  options.fetch_session_bytes = memory.fetch_sessions;
+  options.cleaner_bytes = memory.cleaner;
   if (remote_storage_) remote_storage_->on_deletion_due = std::bind_front(&RetentionReserves::set_deletion_due, &retention_reserves_);
   options.cluster_id = directories_.cluster_id;
   options.incarnation = IncarnationId{prng.uuid()};

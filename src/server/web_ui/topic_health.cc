@@ -3,25 +3,10 @@
 
 #include "server/web_ui/topic_health.h"
 
-#include "common/base/parse_number.h"
-#include "common/base/trimmed.h"
+#include "common/base/default_copies.h"
+#include "common/config/min_isr.h"
 
 namespace castellan::web_ui {
-namespace {
-
-constexpr config::IntegerKey min_isr_key = "min.insync.replicas";
-
-size_t min_isr_in(const config::ConfigMap& settings, size_t otherwise) {
-  const auto found = settings.find(min_isr_key);
-  return found == settings.end() ? otherwise : parse_number<size_t>(trimmed(found->second)).value_or(otherwise);
-}
-
-// Replicas that a reassignment adds are not missed while they catch up.
-size_t replication_factor_of(const image::Partition& partition) {
-  return partition.replicas().size() - partition.adding().size();
-}
-
-}  // namespace
 
 void Trouble::operator+=(const Trouble& more) {
   offline += more.offline;
@@ -36,18 +21,20 @@ Trouble trouble_of(const image::Partition& partition, size_t min_isr) {
     return !image::contains(partition.isr(), id) && !image::contains(partition.elr(), id);
   });
   return {.under_min_isr = partition.isr().size() < std::min(min_isr, partition.replicas().size() - being_copied),
-          .under_replicated = partition.isr().size() < replication_factor_of(partition),
+          .under_replicated = partition.isr().size() < partition.replication_factor(),
           .reassigning = partition.is_reassigning()};
 }
 
 TopicHealth TopicHealth::of(const Facts& facts) {
   TopicHealth health{.image = facts.image};
   const image::Configs& configs = facts.image->configs;
-  const size_t usual = min_isr_in(configs.of_cluster(), facts.config->values.integer(min_isr_key));
+  const auto of_file = config::min_isr_in(facts.config->given);
   for (const auto& [name, id] : facts.image->topics.ids) {
-    Row row{.topic = facts.image->topics.topic(id), .min_isr = min_isr_in(configs.of_topic(name), usual)};
+    const auto chosen = config::chosen_min_isr(configs.of_topic(name), configs.of_cluster());
+    Row row{.topic = facts.image->topics.topic(id)};
+    row.min_isr = min_isr_for(chosen ? chosen : of_file, row.topic->replication_factor());
     for (const auto& [index, partition] : row.topic->partitions) {
-      row.replication_factor = std::max(row.replication_factor, replication_factor_of(partition));
+      row.replication_factor = std::max(row.replication_factor, partition.replication_factor());
       row.trouble += trouble_of(partition, row.min_isr);
       ++health.loads[partition.leader()].leaders;
       for (const NodeId replica : partition.replicas()) ++health.loads[replica].replicas;

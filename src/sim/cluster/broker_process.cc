@@ -5,6 +5,7 @@
 
 #include "common/base/planted_fault.h"
 #include "log/written_batches.h"
+#include "protocol/wire/messages/broker_registration_request.h"
 #include "sim/cluster/broker_thread.h"
 #include "sim/cluster/disk_writer.h"
 #include "system/io/cached_reads.h"
@@ -21,6 +22,8 @@ class BrokerProcess::Channel final : public io::Channel {
   void send(const io::Endpoint& to, int16_t key, int16_t version, Bytes body, Duration timeout,
             Callback done) override {
     if (!*process_.alive_) return;
+    if (key == wire::BrokerRegistrationRequest::info().key && !process_.environment_.plan.controller_knows_default)
+      body = without_default_copies(body, version);
     const auto call = calls_.emplace(++last_call_, std::pair(to, std::move(done))).first->first;
     process_.environment_.network.channel(process_.observer_.id())
         .send(to, key, version, std::move(body), timeout,
@@ -44,6 +47,14 @@ class BrokerProcess::Channel final : public io::Channel {
 
  private:
   static constexpr uint16_t controller_port = 9093;
+
+  // A controller that does not know the feature decides as if no broker had it.
+  static Bytes without_default_copies(BytesView body, int16_t version) {
+    auto request =
+        wire::decode_exactly<wire::BrokerRegistrationRequest>(version, body, wire::DecodeMode::LENIENT).value();
+    std::erase_if(request.features, [](const auto& feature) { return feature.name == image::default_copies_feature; });
+    return wire::encode_to_bytes(request, version).value();
+  }
 
   void finish(uint64_t number, Result<Bytes> response) {
     auto call = calls_.extract(number);

@@ -84,9 +84,9 @@ class Connections::Request final : public broker::Request {
   const std::string& client_host() const override { return host_; }
   const std::string& principal() const override { return principal_; }
   uint64_t connection() const override { return connection_->number; }
-  void release() override {
+  void release(Frame frame) override {
     if (!ticket_ || owner_.closed_) return;
-    std::ranges::fill(body_, 0xdd);  // The server frees the frame.
+    if (frame == Frame::freed) std::ranges::fill(body_, 0xdd);  // The server frees the frame.
     connection_->release(*ticket_);
   }
   std::shared_ptr<void>* connection_state() override { return &connection_->handler_state; }

@@ -7,6 +7,7 @@
 
 #include <span>
 
+#include "common/base/default_copies.h"
 #include "common/base/prng.h"
 #include "replica/manager/topic_names.h"
 #include "sim/broker_reactors.h"
@@ -65,11 +66,11 @@ T one_of(Prng& random, std::initializer_list<T> choices) {
 void plan_topics(Plan& plan, Prng& random) {
   plan.segment_bytes = one_of(random, {1024, 2048, 8192, 262144});
   plan.index_interval_bytes = one_of(random, {1, 1, 200, 4096});
-  const std::map<std::string, std::string> common{{"min.insync.replicas", std::to_string(plan.min_isr)},
-                                                  {"internal.segment.bytes", std::to_string(plan.segment_bytes)},
-                                                  {"index.interval.bytes", std::to_string(plan.index_interval_bytes)},
-                                                  {"file.delete.delay.ms", std::to_string(one_of(random, {0, 500}))},
-                                                  {"min.cleanable.dirty.ratio", "0"}};
+  std::map<std::string, std::string> common{{"internal.segment.bytes", std::to_string(plan.segment_bytes)},
+                                            {"index.interval.bytes", std::to_string(plan.index_interval_bytes)},
+                                            {"file.delete.delay.ms", std::to_string(one_of(random, {0, 500}))},
+                                            {"min.cleanable.dirty.ratio", "0"}};
+  if (plan.sets_min_isr) common["min.insync.replicas"] = std::to_string(plan.min_isr);
   plan.flushes = random.chance(0.25);
   const auto add = [&](std::string_view name, int32_t partitions, std::map<std::string, std::string> configs) {
     configs.insert(common.begin(), common.end());
@@ -151,6 +152,11 @@ void plan_syncs(Plan& plan, Prng random) {
   if (random.chance(0.25)) weight(Disturbance::outage) = 3;
 }
 
+void plan_copies(Plan& plan, Prng random) {
+  plan.sets_min_isr = plan.min_isr != min_isr_for(std::nullopt, plan.replication_factor) || random.chance(0.2);
+  plan.controller_knows_default = plan.sets_min_isr || random.chance(0.7);
+}
+
 void plan_losses(Plan& plan, Prng random) {
   using enum Loss;
   if (random.chance(0.12)) plan.weights[static_cast<size_t>(Disturbance::old_controllers)] = 2;
@@ -194,6 +200,7 @@ Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reacto
   plan_disturbances(plan, random);
   plan_volumes(plan, Prng(seed ^ 0x3c6ef372fe94f82bULL));
   if (may_sync) plan_syncs(plan, Prng(seed ^ 0x5be0cd19137e2179ULL));
+  plan_copies(plan, Prng(seed ^ 0x510e527fade682d1ULL));
   plan_topics(plan, random);
   plan.high_rate = plan.acks_one && plan.segment_bytes > 8192 && random.chance(0.5);
   plan.ending = one_of(random, {Ending::none, Ending::stop, Ending::kill, Ending::power});
@@ -272,6 +279,7 @@ std::string Plan::text() const {
       controllers, brokers, reactors, log_directories, replication_factor, page_bytes);
   if (pipelining) text += fmt::format(" a pipeline of {} requests;", pipeline_depth);
   text += syncs ? fmt::format(" a journal of {} bytes;", journal_bytes) : " no syncs;";
+  if (!controller_knows_default) text += " a controller without the default for two copies;";
   if (toggles_sync) text += " a topic that opts out at times;";
   if (volume_bytes > 0) text += " a reserve;";
   if (files_need_space) text += " no new file on a full disk;";

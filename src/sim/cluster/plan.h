@@ -99,10 +99,12 @@ struct Plan {
   int log_directories = 1;
   int replication_factor = 3;
   int min_isr = 2;
-  uint64_t page_bytes = 256;      // the unit in which a disk gives space to files
-  uint64_t volume_bytes = 0;      // the size that a disk reports, which decides the reserve; 0: it reports none
-  bool files_need_space = false;  // A disk without a free page refuses a new file, even an empty one.
-  size_t open_files = 0;          // the capacity of each broker's cache of open files; 0: it has none
+  bool sets_min_isr = true;              // Otherwise it is the default for the replication factor.
+  bool controller_knows_default = true;  // Otherwise it does not learn that the brokers need two copies by default.
+  uint64_t page_bytes = 256;             // the unit in which a disk gives space to files
+  uint64_t volume_bytes = 0;             // the size that a disk reports, which decides the reserve; 0: it reports none
+  bool files_need_space = false;         // A disk without a free page refuses a new file, even an empty one.
+  size_t open_files = 0;                 // the capacity of each broker's cache of open files; 0: it has none
   double interleaving = 0;  // the chance that the event loop runs between two file operations of a background task
   size_t reactors = 1;      // per broker, which has as many cleaners and recovery threads
   double preemption = 0;    // the chance that a reactor is suspended between two holds of partition locks

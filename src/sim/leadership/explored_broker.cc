@@ -20,7 +20,7 @@ partition::PartitionMetadata metadata_of(const ExploredController& controller) {
                                         .partition_epoch = known.partition_epoch(),
                                         .isr = {known.isr().begin(), known.isr().end()},
                                         .is_recovering = known.recovery() == image::LeaderRecoveryState::RECOVERING,
-                                        .min_insync_replicas = min_insync_replicas};
+                                        .min_insync_replicas = controller.chosen_min_isr()};
   metadata.replicas.reserve(known.replicas().size());
   for (const NodeId id : known.replicas()) {
     const image::BrokerRegistration& broker = controller.broker(id);
@@ -96,7 +96,7 @@ void ExploredBroker::follow_metadata(const Moment& moment) {
   }
   if (is_serving()) {
     const bool has_maybe_committed_records = hosted->inherited_end > hosted->state.high_watermark();
-    if (is_in_sync(store::eligibility_of(id, controller.partition()), min_insync_replicas,
+    if (is_in_sync(store::eligibility_of(id, controller.partition()), controller.chosen_min_isr(),
                    has_maybe_committed_records)) {
       hosted->replica.step(partition::FolderEvent::in_sync);
       disk.folder = hosted->replica.folder();

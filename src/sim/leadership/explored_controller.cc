@@ -3,10 +3,12 @@
 
 #include "sim/leadership/explored_controller.h"
 
+#include "common/base/default_copies.h"
 #include "metadata/controller/alter_partition.h"
 #include "metadata/controller/broker_changes.h"
 #include "metadata/controller/brokers.h"
 #include "metadata/controller/controller.h"
+#include "metadata/controller/features.h"
 #include "metadata/controller/reassignments.h"
 #include "metadata/image/apply.h"
 #include "protocol/wire/messages/alter_partition_reassignments_request.h"
@@ -34,8 +36,7 @@ controller::Controller& shared_parts() {
                                                {"process.roles", "controller"},
                                                {"controller.listener.names", "CONTROLLER"},
                                                {"listeners", "CONTROLLER://localhost:9093"},
-                                               {"controller.quorum.bootstrap.servers", "localhost:9093"},
-                                               {"min.insync.replicas", std::to_string(min_insync_replicas)}});
+                                               {"controller.quorum.bootstrap.servers", "localhost:9093"}});
     return controller::Controller({.server = std::make_shared<const config::ServerConfig>(std::move(server).value())},
                                   0);
   }();
@@ -44,15 +45,22 @@ controller::Controller& shared_parts() {
 
 }  // namespace
 
-ExploredController::ExploredController(bool has_elr) {
+ExploredController::ExploredController(bool has_elr, TwoCopies two_copies) : two_copies_(two_copies) {
   controller::ControllerResult levels;
   levels.records.push_back({.message = wire::FeatureLevelRecord{"metadata.version", metadata_level}});
   if (has_elr) levels.records.push_back({.message = wire::FeatureLevelRecord{elr_feature, 1}});
+  if (const auto chosen = chosen_min_isr())
+    controller::append_cluster_min_isr(context(), *chosen, true, levels.records);
   commit(std::move(levels));
 }
 
 const image::Partition& ExploredController::partition() const {
   return *image_.topics.partition({TopicId{topic_id}, 0});
+}
+
+int32_t ExploredController::elr_size() const {
+  if (!image_.features.elr_enabled() || two_copies_ == TwoCopies::in_leaders_only) return 1;
+  return min_isr_for(chosen_min_isr(), partition().replication_factor());
 }
 
 controller::Context ExploredController::context() {
@@ -90,6 +98,8 @@ bool ExploredController::register_broker(NodeId id, DirectoryId directory, Previ
                                           .incarnation_id = Uuid{1, static_cast<uint64_t>(image_.last_offset.value)},
                                           .features = {{"metadata.version", 1, metadata_level}, {elr_feature, 0, 1}},
                                           .log_dirs = {directory.value}};
+  if (two_copies_ != TwoCopies::in_leaders_only)
+    request.features.push_back({std::string(image::default_copies_feature), 0, 1});
   request.unknown_tagged_fields = {wire::encode_log_reports({})};
   if (const auto* previous = image_.cluster.broker(id)) {
     heartbeats_.end_session(id, previous->epoch);

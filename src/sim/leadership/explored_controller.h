@@ -14,7 +14,12 @@
 
 namespace castellan::leadership {
 
-inline constexpr int32_t min_insync_replicas = 2;
+// Why the partition needs two copies.
+enum class TwoCopies : uint8_t {
+  by_default,
+  in_leaders_only,  // The controller does not know that default.
+  chosen,           // min.insync.replicas=2, also with two replicas
+};
 
 // What a registration says of the broker's previous run.
 enum class PreviousRun : uint8_t {
@@ -26,12 +31,17 @@ enum class PreviousRun : uint8_t {
 
 class ExploredController {
  public:
-  explicit ExploredController(bool has_elr);
+  ExploredController(bool has_elr, TwoCopies two_copies);
 
   const image::Partition& partition() const;
   const image::BrokerRegistration& broker(NodeId id) const { return *image_.cluster.broker(id); }
   controller::Heartbeats::Presence presence(NodeId id) const { return heartbeats_.presence(broker(id)); }
   bool is_expected(NodeId id) const { return heartbeats_.is_expected(id, {}); }
+  std::optional<int32_t> chosen_min_isr() const {
+    return two_copies_ == TwoCopies::chosen ? std::optional(2) : std::nullopt;
+  }
+  // Returns how many replicas the ISR and the ELR keep together.
+  int32_t elr_size() const;
   Offset last_offset() const { return image_.last_offset; }
 
   // Brokers 1, 2 and 3 are the replicas.
@@ -54,6 +64,7 @@ class ExploredController {
   controller::Context context();
   controller::Reply commit(controller::ControllerResult result);
 
+  TwoCopies two_copies_;
   image::Image image_;
   controller::Heartbeats heartbeats_{std::chrono::seconds(1)};
   controller::UncleanRecovery recovery_{controller::UncleanRecovery::check_interval};

@@ -12,6 +12,8 @@
 namespace castellan::leadership {
 namespace explorer_test {
 
+using enum TwoCopies;
+
 struct Search {
   const char* name;
   Bounds bounds;
@@ -37,8 +39,13 @@ const Search short_searches[] = {
     {"synced_disks", {.budget = disks.budget, .syncs = true}},
     {"lying_disk", lying_disk},
     {"folders", folders},
-    {"reassignment", {{.reassignments = 1}}},
-    {"growth", {.budget = {.records = 1}, .starts_with_record = false, .starts_growing = true}},
+    {"disks_with_other_controller", {.budget = disks.budget, .two_copies = in_leaders_only}},
+    {"synced_outage_with_other_controller", {.budget = {.outages = 1}, .syncs = true, .two_copies = in_leaders_only}},
+    {"reassignment", {.budget = {.reassignments = 1}, .two_copies = chosen}},
+    {"reassignment_by_default", {.budget = {.reassignments = 1}, .checks_recovery = false}},
+    {"growth", {.budget = {.records = 1}, .starts_with_record = false, .starts_growing = true, .two_copies = chosen}},
+    {"growth_by_default",
+     {.budget = {.records = 1}, .starts_with_record = false, .starts_growing = true, .checks_recovery = false}},
 };
 
 const Search long_searches[] = {
@@ -54,19 +61,25 @@ const Search long_searches[] = {
       .syncs = true,
       .has_clean_stops = false}},
     {"synced_without_elr", {.budget = {.outages = 1}, .has_elr = false, .syncs = true}},
-    {"synced_reassignment", {.budget = {.reassignments = 1}, .syncs = true}},
+    {"synced_reassignment", {.budget = {.reassignments = 1}, .syncs = true, .two_copies = chosen}},
     {"lying_disk_and_outage", {.budget = {.lying_disks = 1, .outages = 1}, .syncs = true, .has_clean_stops = false}},
     {"folders_without_elr", {.budget = folders.budget, .has_elr = false, .loses_only_folders = true}},
-    {"reassignment_and_disks", {{.lost_disks = 1, .reassignments = 1}}},
-    {"reassignment_without_elr", {.budget = {.lost_disks = 1, .reassignments = 1}, .has_elr = false}},
+    {"reassignment_and_disks", {.budget = {.lost_disks = 1, .reassignments = 1}, .two_copies = chosen}},
+    {"reassignment_without_elr",
+     {.budget = {.lost_disks = 1, .reassignments = 1}, .has_elr = false, .two_copies = chosen}},
     // A cancellation leaves one replica, and no promise covers the loss of its disk.
     {"growth_and_disks",
      {.budget = {.records = 1, .lost_disks = 1},
       .starts_with_record = false,
       .starts_growing = true,
-      .has_cancellations = false}},
+      .has_cancellations = false,
+      .two_copies = chosen}},
     {"growth_without_elr",
-     {.budget = {.records = 2}, .starts_with_record = false, .has_elr = false, .starts_growing = true}},
+     {.budget = {.records = 2},
+      .starts_with_record = false,
+      .has_elr = false,
+      .starts_growing = true,
+      .two_copies = chosen}},
 };
 
 std::vector<Search> searches() {
@@ -121,6 +134,10 @@ TEST(LeadershipExplorer, finds_an_unsynced_topic_that_stays_eligible_after_a_cra
 
 TEST(LeadershipExplorer, finds_a_crashed_replica_that_is_elected_without_reports) {
   expect_found(Fault::crashed_replica_not_compared, lying_disk, "lacks a committed record of the running");
+}
+
+TEST(LeadershipExplorer, finds_an_election_against_the_report_of_a_replica_that_has_stopped) {
+  expect_found(Fault::stopped_report_ignored, lying_disk, "lacks a committed record that");
 }
 
 }  // namespace explorer_test

@@ -20,7 +20,7 @@ bool Budget::includes(const Budget& other) const {
          failovers >= other.failovers && unnoticed_crashes >= other.unnoticed_crashes && outages >= other.outages;
 }
 
-World::World(const Bounds& bounds) : bounds_(bounds), controller_(bounds.has_elr) {
+World::World(const Bounds& bounds) : bounds_(bounds), controller_(bounds.has_elr, bounds.two_copies) {
   std::vector<DirectoryId> directories;
   for (int32_t id = 1; id <= (bounds.budget.reassignments > 0 ? spare_broker : replication_factor); ++id) {
     ExploredBroker& added = brokers_.emplace_back(NodeId{id}, bounds.syncs);
@@ -65,7 +65,7 @@ void World::add_events_of(const ExploredBroker& each, std::vector<Event>& events
   const bool is_replica = image::contains(partition.replicas(), each.id);
   if (!is_replica) return;
   add_if(budget.reassignments > 0 && !image::contains(partition.replicas(), NodeId{spare_broker}), move_replica);
-  add_if(budget.reassignments > 0 && std::ssize(partition.replicas()) > min_insync_replicas, drop_replica);
+  add_if(budget.reassignments > 0 && partition.replicas().size() > 2, drop_replica);
   if (!each.is_running) {
     add_if(true, start);
     add_if(!controller_.broker(each.id).fenced, fence);

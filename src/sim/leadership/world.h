@@ -39,6 +39,7 @@ struct Bounds {
   bool has_cancellations = true;
   bool checks_recovery = true;      // It triples the time of a search.
   bool loses_only_folders = false;  // No disk is replaced or removed.
+  TwoCopies two_copies = TwoCopies::by_default;
 };
 
 struct Event {

@@ -71,10 +71,14 @@ void World::check_recovery(const ExploredBroker& winner) {
 }
 
 // A disk has lied. The winner has each committed record that a running replica has, unless that replica has not found
-// the controller in time, or another log contradicts it.
+// the controller in time, or another log contradicts it. It also has those that a report has shown as committed.
 void World::check_running_copies(const ExploredBroker& winner) {
   for (const NodeId id : controller_.partition().replicas()) {
     const ExploredBroker& other = broker(id);
+    const bool has_reported_commit = other.last_report && other.last_report->leader_epoch == last_leader_epoch_ - 1 &&
+                                     other.last_report->history.high_watermark > std::ssize(winner.disk.records);
+    if (has_reported_commit && !logs_contradict() && committed_in(other) > committed_in(winner))
+      violation_ = fmt::format("broker {} is elected, and lacks a committed record that {} reported", winner.id, id);
     if (!other.is_running || (is_timeout_ && !other.sends_heartbeats) || logs_contradict()) continue;
     if (committed_in(other) > committed_in(winner))
       violation_ = fmt::format("broker {} is elected, and lacks a committed record of the running {}", winner.id, id);

@@ -46,6 +46,7 @@ Outcome World::outcome(NodeId gone) const {
   }
   if (has_unsettled_contradiction()) return Outcome::waits_for_records;
   if (gone == no_node) return Outcome::stuck;
+  if (liar_ != no_node && has_reported_more(broker(gone))) return Outcome::waits_for_records;
   const NodeId last = recorded_last_leader();
   if (last == gone || image::contains(partition.isr(), gone) || image::contains(partition.elr(), gone))
     return Outcome::waits_for_complete_replica;
@@ -69,7 +70,7 @@ bool World::has_reported_more(const ExploredBroker& gone) const {
 // they are as many as an acknowledgement needs, and `gone` cannot have committed a record without them.
 bool World::depends_on(NodeId gone) const {
   // A synced replica stays complete, and the ISR and the ELR together keep min.insync.replicas of them.
-  if (bounds_.syncs && bounds_.has_elr && !may_lose_disks_ && liar_ == no_node) return false;
+  if (bounds_.syncs && controller_.elr_size() > 1 && !may_lose_disks_ && liar_ == no_node) return false;
   const image::Partition& partition = controller_.partition();
   const bool has_contacted = broker(gone).has_contacted_controller;
   const auto is_listed = [&](NodeId id) {
@@ -88,8 +89,8 @@ bool World::depends_on(NodeId gone) const {
   // Its report may win a comparison before the controller notices the crash.
   if (partition.leader() == no_node && broker(gone).last_report && !controller_.broker(gone).fenced) return true;
   if (!is_listed(gone)) return false;
-  const int64_t needed = bounds_.has_elr ? min_insync_replicas : 1;
-  return !image::contains(partition.isr(), gone) || std::ssize(partition.isr()) <= needed || has_contacted;
+  return !image::contains(partition.isr(), gone) || std::ssize(partition.isr()) <= controller_.elr_size() ||
+         has_contacted;
 }
 
 }  // namespace castellan::leadership

@@ -35,6 +35,7 @@ void Connection::wait(io::Transport::Outcome wanted, void (Connection::*then)())
 // Waits with no buffer in hand: most connections are silent most of the time.
 void Connection::read() {
   read_pending_ = true;
+  watch_for_stall();
   if (!transport_->holds_bytes()) return wait(read_wants_, &Connection::on_readable);
   reactor().post([self = shared_from_this()] {
     if (self->state_ != State::closed) self->as_turn([&self] { self->on_readable(); });
@@ -82,6 +83,7 @@ void Connection::linger() {
 }
 
 void Connection::end_stream() {
+  claim_.stop_waiting();
   release_memory();
   state_ = State::lingering;
   mute_timer_.reset();
@@ -161,6 +163,8 @@ void Connection::hand_over() {
   // Not only with the answer: records that wait for their followers would keep the followers' fetches out.
   release_memory();
   const size_t size = frame_length_bytes + load_big_endian<uint32_t>(in_.bytes().data());
+  choose_memory_owner();
+  if (stall_) stall_ = {last_active_, 0, stall_->shortages};
   Buffer frame = in_.take(size);
   wire::Reader reader(BytesView(frame.span()).subspan(frame_length_bytes));
   if (queue_.empty() && authenticator_ && !authenticator_->passes(reader.rest(), listener_->now())) return log_in(std::move(frame));
@@ -245,6 +249,7 @@ void Connection::report_close(const std::string& reason) {
 void Connection::close(const std::string& reason) {
   if (state_ == State::closed) return;
   if (writing_ > 0) report_network_time(queue_[queue_.first()]);
+  claim_.stop_waiting();
   release_memory();
   state_ = State::closed;
   mute_timer_.reset();

@@ -6,7 +6,7 @@
 //   greeting --the transport's handshake is over--> reading, where it hands over requests and writes responses
 //     reading --all is written, and a request muted its connection--> muted --time over--> reading
 //     reading --a frame has begun, and the group has no memory for it--> queued --its turn--> reading
-//     reading --the node has no memory for the request--> muted --a moment later--> reading
+//     reading --the node has no memory for the request--> muted --its turn--> reading
 //     reading --a frame that is the authenticator's--> logging_in --its answer--> reading
 //     reading --all is written, and another reactor is chosen--> moving --> reading
 //     any of them --close, end of stream, bad frame--> closed
@@ -150,7 +150,10 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   void reset_claim();
   bool claim_frame();
   bool claim_handling();
+  void choose_memory_owner();
+  bool is_from_node();
   bool claim_or_wait(size_t bytes);
+  void on_claim_served();
   void refuse_over_limit(Request request, const Error& error);
   bool claim_response(Exchange& exchange);
   // Claims the memory of the queue with one more request. Without it, that request waits for an empty queue.
@@ -159,6 +162,12 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   // Returns the API of the frame that has begun, or null.
   const wire::ApiInfo* api_of_frame() const;
   void report_limit(const wire::ApiInfo* api, const Error& error) const;
+
+  // --- connection_stall.cc
+  // Call it before each wait for the client.
+  void watch_for_stall();
+  bool holds_memory_for_client();
+  void check_stall();
 
   // --- connection_hangup.cc
   bool has_long_poll();
@@ -218,6 +227,14 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   MemoryClaim claim_;                      // of the frame; its request takes it over
   std::optional<wire::RequestCost> cost_;  // of the whole frame in in_
   MonotonicTime memory_deadline_ = MonotonicTime::never();
+  std::optional<bool> is_node_;
+  // While the client keeps memory claimed.
+  struct Stall {
+    MonotonicTime since;
+    size_t received = 0;     // of the frame, at that time
+    uint64_t shortages = 0;  // of the pool, at the last check
+  };
+  std::optional<Stall> stall_;
   io::RequestQueue<Exchange> queue_{listener_->options.pipeline_depth};
   bool awaits_empty_queue_ = false;
   bool is_scheduled_ = false;  // a task will call serve_scheduled, so the connection must not move

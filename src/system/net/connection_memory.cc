@@ -11,7 +11,6 @@
 namespace castellan::net {
 namespace {
 
-constexpr std::chrono::milliseconds memory_retry_interval{10};
 constexpr std::chrono::seconds memory_timeout{10};
 // A frame of this size is not measured. It cannot cost more than a few hundred kilobytes.
 constexpr size_t unmeasured_frame_bytes = 1024;
@@ -23,6 +22,25 @@ size_t memory_of_queue(size_t requests, size_t frame_bytes) {
   constexpr size_t bytes_per_request = 2048, bytes_per_frame_byte = 16;
   return std::min(requests * MemoryPool::uncounted_bytes,
                   (requests * bytes_per_request) + (frame_bytes * bytes_per_frame_byte));
+}
+
+// Nodes also send other requests, but on behalf of clients.
+bool is_between_nodes(wire::ApiKey api) {
+  using enum wire::ApiKey;
+  constexpr std::array apis{FETCH,
+                            FETCH_SNAPSHOT,
+                            LIST_OFFSETS,
+                            OFFSET_FOR_LEADER_EPOCH,
+                            BROKER_HEARTBEAT,
+                            BROKER_REGISTRATION,
+                            ALTER_PARTITION,
+                            ASSIGN_REPLICAS_TO_DIRS,
+                            ADD_PARTITIONS_TO_TXN,
+                            WRITE_TXN_MARKERS,
+                            INITIALIZE_SHARE_GROUP_STATE,
+                            READ_SHARE_GROUP_STATE,
+                            WRITE_SHARE_GROUP_STATE};
+  return std::ranges::contains(apis, api);
 }
 
 }  // namespace
@@ -39,6 +57,7 @@ void Connection::reset_claim() {
 // Produce has a share of its own, because it waits for the Fetch requests of followers, which may have its principal.
 void Connection::start_claims() {
   claim_ = {};
+  is_node_.reset();
   memory_owner_ = info_.listener + " " + info_.principal;
   produce_memory_owner_ = "Produce " + memory_owner_;
   queue_claim_ = {};
@@ -73,9 +92,35 @@ bool Connection::claim_handling() {
   return bytes > limit || claim_or_wait(bytes);
 }
 
+void Connection::choose_memory_owner() {
+  static const std::string cluster(MemoryLedger::cluster_owner);
+  const wire::ApiInfo* api = api_of_frame();
+  if (claim_.size() > 0 || claim_.failure() || memory_deadline_ != MonotonicTime::never() || !api) return;
+  if (api->key == wire::ApiKey::PRODUCE) begin_claim(produce_memory_owner_);
+  else if (is_node_ != false && is_between_nodes(api->key) && is_from_node()) begin_claim(cluster);
+}
+
+// Apache Kafka's nodes have these client ids too. On a listener without ACLs, nothing else tells them from clients.
+bool Connection::is_from_node() {
+  if (is_node_) return *is_node_;
+  constexpr size_t client_id_position = frame_length_bytes + 10;
+  const std::string_view client_id = as_text(in_.bytes().subspan(std::min(client_id_position, in_.size())));
+  const auto& may_act_as_node = listener_->options.may_act_as_node;
+  is_node_ = (client_id.starts_with("broker-") || client_id.starts_with("raft-client-")) && may_act_as_node &&
+             may_act_as_node(info_);
+  return *is_node_;
+}
+
 bool Connection::claim_or_wait(size_t bytes) {
-  if (claim_.size() == 0 && api_of_frame() == wire::find_api(wire::ApiKey::PRODUCE)) begin_claim(produce_memory_owner_);
-  const auto claimed = claim_.grow_to(bytes);
+  choose_memory_owner();
+  // A connection with requests in work tries again when they have ended, which may free enough.
+  std::function<void()> wake;
+  if (queue_.empty() && bytes > std::max(claim_.size(), MemoryPool::uncounted_bytes)) {
+    wake = [weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->post(&Connection::on_claim_served);
+    };
+  }
+  const auto claimed = claim_.grow_in_turn(bytes, std::move(wake));
   if (claimed) {
     memory_deadline_ = MonotonicTime::never();
     return true;
@@ -84,13 +129,19 @@ bool Connection::claim_or_wait(size_t bytes) {
   if (wait_for_empty_queue()) return false;
   memory_deadline_ = std::min(memory_deadline_, now() + memory_timeout);
   if (claimed.error().cause == Cause::busy && now() < memory_deadline_) {
-    muted_until_ = now() + memory_retry_interval;
+    muted_until_ = memory_deadline_;
     wait_muted();
   } else {
     report_limit(api_of_frame(), claimed.error());
     close({});
   }
   return false;
+}
+
+void Connection::on_claim_served() {
+  if (state_ != State::muted || memory_deadline_ == MonotonicTime::never()) return;
+  muted_until_ = now();
+  mute_timer_->cancel();
 }
 
 void Connection::refuse_over_limit(Request request, const Error& error) {

@@ -90,7 +90,10 @@ void Connection::write() {
   switch (const auto outcome = timed(counts, [this] { return out_.flush(*transport_); })) {
     case io::Transport::Outcome::moved: return written();
     case io::Transport::Outcome::wants_read:
-    case io::Transport::Outcome::wants_write: touch(); return wait(outcome, &Connection::write);
+    case io::Transport::Outcome::wants_write:
+      touch();
+      wait(outcome, &Connection::write);
+      return watch_for_stall();
     case io::Transport::Outcome::ended: return close({});
     case io::Transport::Outcome::failed:
       return close(fmt::format("the response cannot be sent: {}", transport_->error()));

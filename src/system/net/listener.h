@@ -70,6 +70,8 @@ struct ListenerOptions {
   ReactorPool* reactors = nullptr;       // to which its connections may move; its own reactor is the first. None: they stay
   std::shared_ptr<ListenerGroup> group;  // none: one of its own
   std::shared_ptr<MemoryPool> memory;    // for requests and their responses; none: no limit
+  // Whether that client may act as a node, so that its requests may use the reserve of `memory`. Any thread; none: no client may.
+  std::function<bool(const ConnectionInfo&)> may_act_as_node;
   bool may_drop_responses = true;        // false: a finished response is sent even if `memory` has no room for it
   bool privileged = false;               // not held to of_group and per_second_of_group: others make way for it
   AddressRates* address_rates = nullptr;  // outlives the listener; none: no limit

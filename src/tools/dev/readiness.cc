@@ -13,6 +13,8 @@
 
 #include "client/admin/admin.h"
 #include "client/error_texts.h"
+#include "common/base/default_copies.h"
+#include "common/config/min_isr.h"
 #include "coordinator/runtime/partitioner.h"
 #include "protocol/wire/messages/alter_user_scram_credentials_response.h"
 #include "protocol/wire/messages/create_topics_request.h"
@@ -172,7 +174,7 @@ Result<void> Readiness::check_partitions(size_t node, const wire::MetadataRespon
     if (!find_topic(metadata, topic.name))
       return fail(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "node {} lacks the topic {}", server.node_id, topic.name);
   }
-  const auto min_isr = static_cast<size_t>(server.values.integer("min.insync.replicas"));
+  const auto chosen_min_isr = config::min_isr_in(server.given);
   wire::ListOffsetsRequest request{.replica_id = -1};
   for (const TopicMetadata& topic : metadata.topics) {
     const std::string name = topic.name.value_or("");
@@ -185,7 +187,9 @@ Result<void> Readiness::check_partitions(size_t node, const wire::MetadataRespon
       if (partition.leader_id < 0) return fail(ErrorCode::LEADER_NOT_AVAILABLE, "{}-{} has no leader", name, index);
       const bool has_enough_in_sync =
           is_first_start_
-              ? partition.isr_nodes.size() >= std::min(min_isr, partition.replica_nodes.size())
+              ? partition.isr_nodes.size() >=
+                    std::min<size_t>(min_isr_for(chosen_min_isr, partition.replica_nodes.size()),
+                                     partition.replica_nodes.size())
               : std::ranges::all_of(partition.isr_nodes, is_up) && partition.isr_nodes.size() == running_replicas;
       if (!has_enough_in_sync)
         return fail(ErrorCode::NOT_ENOUGH_REPLICAS, "{}-{} has too few in-sync replicas", name, index);

@@ -6,6 +6,7 @@
 #include <sys/statvfs.h>
 
 #include "common/base/parse_number.h"
+#include "common/config/min_isr.h"
 #include "system/io/space_limited_files.h"
 #include "tools/doctor/checks.h"
 #include "tools/doctor/open_files.h"
@@ -93,14 +94,10 @@ void check_replication(const Subject& subject, Report& report) {
   }
 }
 
-// With ELR, the first controller stores its min.insync.replicas as the cluster's default, which overrides every file.
+// A chosen default of the cluster overrides every file.
 void check_min_isr(const Subject& subject, Report& report) {
-  constexpr config::IntegerKey key = "min.insync.replicas";
-  const config::ConfigMap& defaults = subject.stored.image.configs.of_cluster();
-  const auto stored = defaults.find(key);
-  const int64_t wanted = subject.config.values.integer(key);
-  if (stored == defaults.end()) return;
-  check_min_isr_default(subject.file, wanted, parse_number<int64_t>(stored->second).value_or(wanted), report);
+  if (const auto stored = config::chosen_min_isr({}, subject.stored.image.configs.of_cluster()))
+    check_min_isr_default(subject.file, subject.config.values.integer(config::min_isr_key), *stored, report);
 }
 
 }  // namespace

@@ -98,6 +98,8 @@ void check_brokers(Subject& subject, Report& report);
 // check_health() with the running broker's own credentials.
 void check_health_through_node(const Subject& subject, Report& report);
 void check_capacity(const Subject& subject, Report& report);
+// Lists what changes for a broker that has last run an earlier release or Apache Kafka.
+void check_upgrade(const Subject& subject, Report& report);
 // It reads the catalog of remote segments from `cluster`, or else from the brokers that the running node knows.
 // Only `tests_upload` makes it write: one object, which it deletes again.
 void check_tiered_storage(const Subject& subject, std::optional<client::ClusterOptions> cluster, bool tests_upload,

@@ -84,6 +84,7 @@ void examine_node(const Parsed& parsed, const std::optional<client::ClusterOptio
   check_tiered_storage(subject, cluster, parsed.has("--test-upload"), report);
   check_capacity(subject, report);
   check_pitfalls(subject, report);
+  check_upgrade(subject, report);
 }
 
 }  // namespace

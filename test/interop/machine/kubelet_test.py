@@ -44,7 +44,8 @@ class Kubelet(unittest.TestCase):
     def deploy(self, command, release):
         name = re.search(r"localhost/castellan:\S+", self.shell(f"ctr -n k8s.io images import /mnt/{release}.tar"))[0]
         self.shell(f"ctr -n k8s.io images tag {name} localhost/castellan:{release}")
-        options = f"{VALUES},image.tag={release} --wait --timeout {TIMEOUT_S}s"
+        one_machine = "" if release == "previous" else ",requireSeparateNodes=false"
+        options = f"{VALUES}{one_machine},image.tag={release} --wait --timeout {TIMEOUT_S}s"
         self.run_and_explain(f"helm {command} kafka /mnt/{release}.tgz {options}")
 
     def in_pod(self, script, pod="kafka-2"):

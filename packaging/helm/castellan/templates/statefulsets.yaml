@@ -41,6 +41,11 @@ spec:
       affinity:
         {{- if $pool.affinity }}
         {{- toYaml $pool.affinity | nindent 8 }}
+        {{- else if ne (toString $.Values.requireSeparateNodes) "false" }}
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {{ toJson $selector }}}
         {{- else }}
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:

@@ -4,6 +4,7 @@
 // The balancer's reassignments. Each move is checked against the latest image before it starts.
 
 #include "metadata/controller/balancer/balancer.h"
+#include "metadata/controller/handovers.h"
 #include "metadata/controller/new_partitions.h"
 #include "metadata/controller/reassignments.h"
 #include "metadata/controller/replicas.h"
@@ -31,6 +32,18 @@ std::optional<MetadataRecord> set_replicas(const Context& context, const Partiti
   if (planted(Fault::balancer_removes_first))
     std::erase_if(target.isr, [&](NodeId id) { return !balance::contains(replicas, id.value); });
   return change_partition(key, now, std::move(target), rules_for(context, topic, now));
+}
+
+// A move without a copy changes the leader at once.
+bool are_leaders_ready(const Context& context, const Planning& plan) {
+  bool are_ready = true;
+  for (const balance::Move& move : plan.schedule->waiting()) {
+    const image::Partition* now = context.image.topics.partition(plan.key_of(move));
+    if (now == nullptr || now->leader().value == move.replicas.front()) continue;
+    if (balance::without(move.replicas, broker_ids(now->replicas())).empty())
+      are_ready &= context.handovers->is_ready(context, now->leader());
+  }
+  return are_ready;
 }
 
 }  // namespace
@@ -133,6 +146,7 @@ void Balancer::start_wave(const Context& context, balance::Executor& executor, M
                           ControllerResult& changes) {
   const size_t reassignments = context.image.topics.reassigning.size();
   if (blocked_at_ == reassignments) return;
+  if (!are_leaders_ready(context, *plan_)) return;
   const auto bytes_of = [this](const balance::Move& move) { return loads_.of(plan_->key_of(move)).bytes; };
   const std::vector<balance::Move> wave = executor.take_wave(*plan_->schedule, bytes_of);
   size_t elections = 0;

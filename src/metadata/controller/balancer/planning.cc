@@ -3,7 +3,9 @@
 
 #include "metadata/controller/balancer/planning.h"
 
+#include "common/base/default_copies.h"
 #include "common/base/parse_number.h"
+#include "common/config/min_isr.h"
 
 namespace castellan::controller {
 
@@ -17,19 +19,16 @@ bool is_in_failed_directory(const image::Image& image, const image::Partition& p
   return broker != nullptr && directory != directory_lost && !broker->has_online_directory(directory);
 }
 
-int32_t configured_min_isr(const image::Image& image, const std::string& topic, int64_t otherwise) {
-  for (const config::ConfigMap* settings : {&image.configs.of_topic(topic), &image.configs.of_cluster()}) {
-    const auto found = settings->find("min.insync.replicas");
-    if (found != settings->end()) return parse_number<int32_t>(found->second).value_or(1);
-  }
-  return static_cast<int32_t>(otherwise);
+int32_t configured_min_isr(const image::Image& image, const image::Topic& topic, int64_t of_file) {
+  const auto chosen = config::chosen_min_isr(image.configs.of_topic(topic.name), image.configs.of_cluster());
+  return chosen.value_or(std::max(static_cast<int32_t>(of_file), min_isr_for(chosen, topic.replication_factor())));
 }
 
 void add_topic_to_model(const Planning::Input& input, const image::Topic& topic, balance::Model& model,
                         std::map<int32_t, int64_t>& offline_bytes) {
   const auto number = static_cast<uint32_t>(model.topics.size());
   model.topics.push_back({.name = topic.name,
-                          .min_isr = configured_min_isr(input.image, topic.name, input.static_min_isr),
+                          .min_isr = configured_min_isr(input.image, topic, input.static_min_isr),
                           .excluded = input.settings.excludes(topic.name)});
   for (const auto& [index, partition] : topic.partitions) {
     balance::BrokerIds target = balance::without(broker_ids(partition.replicas()), broker_ids(partition.removing()));
@@ -114,7 +113,7 @@ balance::ObservedPartition observe_partition(const image::Image& image, const im
           .removing = broker_ids(partition.removing()),
           .isr = broker_ids(partition.isr()),
           .leader = partition.leader().value,
-          .min_isr = configured_min_isr(image, image.topics.topic(key.topic)->name, static_min_isr)};
+          .min_isr = configured_min_isr(image, *image.topics.topic(key.topic), static_min_isr)};
 }
 
 void Planning::run() {

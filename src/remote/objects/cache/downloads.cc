@@ -23,10 +23,16 @@ Downloads::Downloads(ReadContext& context, MetadataCache& metadata, const std::s
             [&context, file = std::move(file)]() mutable { context.around.workers.run([held = std::move(file)] {}); });
       }) {}
 
+PieceCache::PiecePtr Downloads::cached(const Uuid& segment, int64_t offset) const {
+  const auto found = pieces_.holding(segment, offset);
+  return found && found->is_intact(context_.now()).value_or(false) ? found : nullptr;
+}
+
 Result<PieceCache::PiecePtr> Downloads::piece(const catalog::SegmentPtr& segment, int64_t offset) {
   read_at_[segment->partition] = context_.now();
   if (auto found = pieces_.holding(segment->id, offset)) {
-    if (found->place.file->is_readable()) {
+    TRY(const bool is_usable, found->place.file->is_readable() ? found->is_intact(context_.now()) : false);
+    if (is_usable) {
       if (pieces_.unprotect(segment->id, offset)) wake();
       return found;
     }

@@ -20,10 +20,10 @@ class Downloads {
  public:
   Downloads(ReadContext& context, MetadataCache& metadata, const std::string& cache_directory);
 
-  // The piece that holds that offset of the segment. If the cache lacks it, its download begins.
+  // The piece that holds that offset of the segment. If the cache lacks it or has damaged it, its download begins.
   Result<PieceCache::PiecePtr> piece(const catalog::SegmentPtr& segment, int64_t offset);
   // It begins no download, and returns null instead.
-  PieceCache::PiecePtr cached(const Uuid& segment, int64_t offset) const { return pieces_.holding(segment, offset); }
+  PieceCache::PiecePtr cached(const Uuid& segment, int64_t offset) const;
   // A consumer will continue at that offset.
   void keep(const Uuid& segment, int64_t offset) { pieces_.renew(segment, offset, context_.now() + protection_time); }
   // A consumer has read from that piece. `next` may be null.

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "common/base/crc32c.h"
+#include "log/integrity/verified_ranges.h"
 #include "remote/objects/format/keys.h"
 
 namespace castellan::objects {
@@ -43,6 +44,15 @@ std::span<const Piece::Batch> Piece::batches_from(int64_t offset) const {
   return {std::ranges::upper_bound(batches, offset, {}, end_of), batches.end()};
 }
 
+Result<bool> Piece::is_intact(MonotonicTime now) const {
+  if (now < verified_until) return true;
+  Bytes bytes(size());
+  TRY(const size_t got, place.file->file->read_at(place.position, bytes));
+  if (got < bytes.size() || crc32c(bytes) != checksum) return false;
+  verified_until = now + std::chrono::milliseconds(log::VerifiedRanges::lifetime_ms);
+  return true;
+}
+
 ScanResult scan_block(Scan scan, ByteRange block, BytesView stored_bytes, const StoredSegment& stored,
                       const catalog::RemoteSegment& segment, CacheFiles& files) {
   Bytes buffer = std::exchange(scan.carry, {});
@@ -74,6 +84,7 @@ ScanResult scan_block(Scan scan, ByteRange block, BytesView stored_bytes, const 
   if (!piece->batches.empty()) {
     piece->batches.shrink_to_fit();
     piece->next = scan.cursor;
+    piece->checksum = crc32c(bytes.first(piece->size()));
     piece->place = files.append(bytes.first(piece->size()), sizeof(Piece::Batch) * piece->batches.size());
     result.piece = std::move(piece);
   }

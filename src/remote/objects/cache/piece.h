@@ -2,10 +2,11 @@
 // Castellan authors
 
 // A piece is the checked batches that end in one block of a remote segment. It lies in a cache file, and has a table of
-// its batches, so that a lookup reads no file. A piece does not change.
+// its batches, so that a lookup reads no file. A piece does not change, apart from the time of its last check.
 
 #pragma once
 
+#include "common/base/time.h"
 #include "remote/objects/cache/cache_files.h"
 #include "remote/objects/format/stored_segment.h"
 
@@ -27,8 +28,12 @@ struct Piece {
   CacheFiles::Place place;
   std::vector<Batch> batches;  // There is at least one.
   int64_t max_timestamp = INT64_MIN;
+  uint32_t checksum = 0;
+  mutable MonotonicTime verified_until{INT64_MIN};  // under the mutex of ReadContext
 
   uint32_t size() const { return batches.back().position + batches.back().size; }
+  // Returns whether the cache file still has its bytes. It reads them at most every two seconds.
+  Result<bool> is_intact(MonotonicTime now) const;
   // The batch that holds that offset or follows it, and all later ones.
   std::span<const Batch> batches_from(int64_t offset) const;
 };

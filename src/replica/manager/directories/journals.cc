@@ -29,14 +29,17 @@ std::optional<wire::SyncedRun> merge_runs(const std::vector<std::optional<wire::
 
 }  // namespace
 
-void Journals::open() {
+Result<void> Journals::open() {
   std::vector<std::optional<wire::SyncedRun>> runs;
   for (const auto& directory : directories_.all()) {
     const auto run = directory->online() ? open(*directory) : std::nullopt;
+    // A shortage passes, and the directory would stay offline until the next start.
+    if (!run && io::is_shortage(run.error())) return unexpected(run.error());
     if (!run) directories_.set_offline(*directory, run.error().message);
     runs.push_back(run.value_or(std::nullopt));
   }
   previous_run_ = merge_runs(runs);
+  return {};
 }
 
 Result<std::optional<wire::SyncedRun>> Journals::open(LogDirectories::Directory& directory) {

@@ -25,8 +25,9 @@ class Journals {
  public:
   Journals(Context& context, LogDirectories& directories) : context_(context), directories_(directories) {}
 
-  // Reads the journal of each online directory. A directory whose journal cannot be read goes offline.
-  void open();
+  // Reads the journal of each online directory. A directory whose journal cannot be read goes offline. A lack of
+  // descriptors is an error instead.
+  Result<void> open();
   // Returns what the previous process has recorded, if it crashed and each directory has an intact journal.
   const std::optional<wire::SyncedRun>& previous_run() const { return previous_run_; }
   // Returns null for a directory that was offline at the start. Any reactor.

@@ -37,7 +37,7 @@ LogManager::LogManager(Context& context, OnFailed on_failed)
 
 Result<void> LogManager::open() {
   directories_.open();
-  journals_.open();
+  TRY_VOID(journals_.open());
   if (directories_.roomiest() != nullptr) return {};
   const Directory& first = *directories_.all().front();
   return fail(ErrorCode::KAFKA_STORAGE_ERROR, "none of log.dirs can be used: {}: {}", first.path, first.offline_reason);

@@ -3,6 +3,7 @@
 
 #include "replica/manager/lifecycle/resignations.h"
 
+#include "common/base/default_copies.h"
 #include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
 #include "replica/manager/context.h"
@@ -61,7 +62,8 @@ bool Resignations::should_stay_out(const Partition& partition, int64_t unreadabl
   // If the others resign at the same moment, an unclean election could choose one that lacks records.
   if (partition.leader() == context_.node_id && partition.config().unclean_leader_election_enable) return false;
   const auto isr = partition.metadata().isr();
-  return std::ssize(isr) - std::ranges::count(isr, context_.node_id) >= partition.config().min_insync_replicas;
+  return std::ssize(isr) - std::ranges::count(isr, context_.node_id) >=
+         min_isr_for(partition.config().min_insync_replicas, partition.metadata().replicas().size());
 }
 
 void Resignations::on_segment_unreadable(Partition& partition, int64_t base_offset) {

@@ -192,6 +192,15 @@ log::CleanTask::Pace pace_of(double rate, const io::Clock& clock, const std::ato
   };
 }
 
+size_t dedupe_buffer_bytes(const Context& context) {
+  constexpr config::IntegerKey key = "log.cleaner.dedupe.buffer.size";
+  const auto bytes = static_cast<size_t>(context.server().values.integer(key));
+  const image::Configs& dynamic = context.image().configs;
+  const bool is_set = context.server().given.contains(key) || dynamic.of_cluster().contains(key) ||
+                      dynamic.of_broker(context.node_id).contains(key);
+  return is_set ? bytes : std::min(bytes, context.cleaner_bytes);
+}
+
 }  // namespace
 
 void Compaction::clean(Partition& partition, const log::CleanCandidate& candidate) {
@@ -204,8 +213,7 @@ void Compaction::clean(Partition& partition, const log::CleanCandidate& candidat
     return context_.loop.post([this, name] { end(name); });
   }
   std::shared_ptr<log::CleanTask> task = std::move(*begun);
-  const auto memory =
-      static_cast<size_t>(context_.server().values.integer("log.cleaner.dedupe.buffer.size")) / threads();
+  const size_t memory = dedupe_buffer_bytes(context_) / threads();
   const double load = context_.server().values.real("log.cleaner.io.buffer.load.factor");
   const double rate =
       context_.server().values.real("log.cleaner.io.max.bytes.per.second") / static_cast<double>(threads());

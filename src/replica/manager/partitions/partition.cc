@@ -110,8 +110,10 @@ partition::Effects Partition::set_metadata(MonotonicTime now, const image::Parti
   to.is_recovering = metadata.recovery() == image::LeaderRecoveryState::RECOVERING;
   to.min_insync_replicas = config_.min_insync_replicas;
   to.replicas.reserve(metadata.replicas().size());
+  replicas_recognise_retries_ = true;
   for (const NodeId id : metadata.replicas()) {
     const auto* broker = cluster.broker(id);
+    replicas_recognise_retries_ &= broker && broker->features.contains(image::castellan_broker_feature);
     // A replica that has resigned goes on fetching, and says itself when it may be in the ISR again.
     const bool active = broker && broker->active() && metadata.directory_of(id) != directory_lost;
     to.replicas.push_back({id, broker ? broker->epoch.value : -1, active, image::contains(metadata.adding(), id), image::contains(metadata.elr(), id)});

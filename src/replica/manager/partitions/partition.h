@@ -186,6 +186,8 @@ class Partition {
   }
   int64_t high_watermark() const { return log_->high_watermark(); }
   int64_t last_stable_offset() const { return log_->last_stable_offset(); }
+  // Each possible next leader recognises the retry of any batch that was in flight.
+  bool replicas_recognise_retries() const { return replicas_recognise_retries_; }
   // Too few in-sync replicas for acks=all.
   bool under_min_isr() const { return state_.check_append() != ErrorCode::NONE; }
   // A reassignment adds the replica of that broker, and it is not in the ISR yet.
@@ -279,6 +281,7 @@ class Partition {
   bool is_synced_ = false;
   int64_t unsynced_end_ = 0;  // the log end when is_synced_ was last set
   bool internal_ = false;
+  bool replicas_recognise_retries_ = false;
   config::TopicConfig config_;
   std::shared_ptr<const record::ProduceRules> rules_;
 };

@@ -28,10 +28,9 @@ TailRange::Tail tail_of(Partition& partition) {
 
 }  // namespace
 
-Result<wire::Records> sendable(const log::FetchData& data) {
-  constexpr uint32_t copy_below_bytes = 16 << 10;
+Result<wire::Records> sendable(const log::FetchData& data, bool may_copy) {
   if (!data.file || data.length == 0) return wire::Records::empty();
-  if (data.length >= copy_below_bytes && !data.corrected_epoch) {
+  if ((data.length >= copy_below_bytes || !may_copy) && !data.corrected_epoch) {
     auto [fd, owner] = data.file->descriptor();
     if (fd >= 0 && !would_sendfile_fail(fd, data.position + data.length)) {
       return wire::Records::of_file(

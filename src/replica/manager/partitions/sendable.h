@@ -10,9 +10,12 @@
 
 namespace castellan::store {
 
-// A slice of the file, for sendfile; a copy where that is cheaper than a second call to the system.
+// A copy of fewer bytes is cheaper than a second call to the system.
+inline constexpr uint32_t copy_below_bytes = 16 << 10;
+
+// Returns a slice of the file, for sendfile, or a copy. Without `may_copy` it copies only what sendfile cannot send.
 // Cause::not_found if another program has shortened the file.
-Result<wire::Records> sendable(const log::FetchData& data);
+Result<wire::Records> sendable(const log::FetchData& data, bool may_copy = true);
 
 struct Context;
 class Partition;

@@ -35,7 +35,7 @@ class NetRequest : public broker::Request {
   void count_errors(const void* response) override { request_.count_errors(response); }
   void count_errors(BytesView body) override { request_.count_errors(body); }
   void count_work(Duration time) override { request_.count_work(time); }
-  void release() override { request_.release(logs_requests()); }
+  void release(Frame frame) override { request_.release(frame == Frame::kept || logs_requests()); }
   std::shared_ptr<void>* connection_state() override { return &request_.handler_state(); }
   void send(wire::OutputChain frame) override {
     if (charge) request_.count_network_time([counted = charge](Duration time) { counted->add_time(time); });

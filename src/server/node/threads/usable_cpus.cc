@@ -27,9 +27,14 @@ std::optional<size_t> cpu_quota_in(const std::string& folder, bool is_v2) {
 }
 
 std::optional<size_t> memory_limit_in(const std::string& folder, bool is_v2) {
-  size_t bytes = 0;
-  std::ifstream(folder + (is_v2 ? "/memory.max" : "/memory.limit_in_bytes")) >> bytes;
-  return bytes > 0 ? std::optional(bytes) : std::nullopt;
+  const auto read = [&](const char* file) {
+    size_t bytes = 0;
+    std::ifstream(folder + file) >> bytes;
+    return bytes > 0 ? bytes : SIZE_MAX;
+  };
+  // Above memory.high the kernel stalls the process.
+  const size_t least = is_v2 ? std::min(read("/memory.max"), read("/memory.high")) : read("/memory.limit_in_bytes");
+  return least < SIZE_MAX ? std::optional(least) : std::nullopt;
 }
 
 std::optional<size_t> least_cgroup_limit(const std::string& root, const std::string& controller,

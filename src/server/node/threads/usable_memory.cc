@@ -33,7 +33,9 @@ MemoryLimits memory_limits(const config::ServerConfig& config, size_t usable) {
   const auto frame_max = static_cast<size_t>(config.values.integer("socket.request.max.bytes"));
   return {.all_requests = all_requests,
           .one_request = is_given ? all_requests : std::max(one_request_max, 2 * frame_max),
-          .fetch_sessions = setting_or("castellan.fetch.session.cache.max.bytes", usable / 8)};
+          .cluster_requests = all_requests / 8,
+          .fetch_sessions = setting_or("castellan.fetch.session.cache.max.bytes", usable / 8),
+          .cleaner = usable / 16};
 }
 
 }  // namespace castellan::node

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// How much memory this process may use, and the shares of it that requests and fetch sessions get.
+// How much memory this process may use, and the shares of it that its parts get.
 //
 // Plain functions; any thread.
 
@@ -18,7 +18,9 @@ size_t usable_memory();
 struct MemoryLimits {
   size_t all_requests = 0;
   size_t one_request = 0;
+  size_t cluster_requests = 0;  // beside all_requests
   size_t fetch_sessions = 0;
+  size_t cleaner = 0;  // the most that the default of log.cleaner.dedupe.buffer.size may be
 };
 
 // Applies the settings, whose default is a share of `usable` bytes.
