@@ -26,7 +26,9 @@ class PipelinedProduce : public testing::Test {
 
   std::shared_ptr<TestRequest> send(const Values& topics, int32_t sequence) {
     const std::string value = std::to_string(sequence);
-    const Bytes records = batch_of({value}, {.producer_id = 5, .producer_epoch = 0, .base_sequence = sequence});
+    const Bytes records = batch_of(
+        {value}, is_idempotent_ ? record::BatchOptions{.producer_id = 5, .producer_epoch = 0, .base_sequence = sequence}
+                                : record::BatchOptions{});
     wire::ProduceRequest body{.acks = -1, .timeout_ms = 5000};
     for (const std::string& topic : topics) body.topic_data.push_back(produce(topic, 0, records).topic_data.front());
     auto request = std::make_shared<TestRequest>(wire::ProduceRequest::info(), &body, 9);
@@ -43,6 +45,7 @@ class PipelinedProduce : public testing::Test {
     return errors;
   }
 
+  bool is_idempotent_ = true;
   std::shared_ptr<void> connection_;
   TestCluster cluster_{3, {{"replica.socket.timeout.ms", "600"}, {"replica.fetch.backoff.ms", "50"}}};
 };
@@ -54,6 +57,32 @@ TEST_F(PipelinedProduce, appends_the_next_batch_while_the_first_waits_for_its_fo
   const auto second = send({"a"}, 1);
   EXPECT_EQ(cluster_.values(1, "a"), (Values{"first", "0", "1"}));
   EXPECT_FALSE(first->answered() || second->answered());
+  cluster_.reconnect(2);
+  EXPECT_EQ(errors_of(*first), Errors{NONE});
+  EXPECT_EQ(errors_of(*second), Errors{NONE});
+}
+
+TEST_F(PipelinedProduce, keeps_one_batch_of_each_partition_in_the_log_without_a_producer_id) {
+  is_idempotent_ = false;
+  cluster_.cut_off(2);
+  const std::vector requests{send({"a"}, 0), send({"a"}, 1), send({"b"}, 2), send({"a"}, 3), send({"b"}, 4)};
+  cluster_.run_for(milliseconds(400));
+  EXPECT_TRUE(std::ranges::all_of(requests, &TestRequest::released));
+  EXPECT_EQ(cluster_.values(1, "a"), (Values{"first", "0"}));
+  EXPECT_EQ(cluster_.values(1, "b"), (Values{"first", "2"})) << "the response for 2 waits behind that for 0";
+  cluster_.reconnect(2);
+  for (const auto& request : requests) EXPECT_EQ(errors_of(*request), Errors{NONE});
+  EXPECT_EQ(cluster_.values(2, "a"), (Values{"first", "0", "1", "3"}));
+  EXPECT_EQ(cluster_.values(3, "b"), (Values{"first", "2", "4"}));
+}
+
+TEST_F(PipelinedProduce, keeps_one_batch_in_the_log_if_a_replica_may_not_recognise_retries) {
+  cluster_.drop_features(2);
+  cluster_.cut_off(2);
+  const auto first = send({"a"}, 0);
+  const auto second = send({"a"}, 1);
+  EXPECT_FALSE(second->released);
+  EXPECT_EQ(cluster_.values(1, "a"), (Values{"first", "0"}));
   cluster_.reconnect(2);
   EXPECT_EQ(errors_of(*first), Errors{NONE});
   EXPECT_EQ(errors_of(*second), Errors{NONE});

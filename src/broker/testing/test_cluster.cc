@@ -138,8 +138,15 @@ TestCluster::TestCluster(int brokers, const config::ConfigMap& settings) {
         {.name = "PLAINTEXT", .host = "127.0.0.1", .port = static_cast<uint16_t>(first_port + id)});
     registration.fenced = false;
     registration.log_dirs = {directory_of(id)};
+    registration.features.push_back({std::string(image::castellan_broker_feature), 0, 1});
     apply(registration, 3);
   }
+  publish();
+}
+
+void TestCluster::drop_features(int32_t broker) {
+  image.cluster.brokers.mutate(NodeId{broker})->features.clear();
+  apply(wire::NoOpRecord{}, 0);
   publish();
 }
 

@@ -34,6 +34,8 @@ class TestCluster {
   void create_topic(const std::string& name, std::vector<int32_t> replicas, const config::ConfigMap& settings = {});
   void add_partition(const std::string& topic, int32_t index, std::vector<int32_t> replicas);
   void delete_topic(const std::string& name);
+  // Registers the broker again as one of Apache Kafka, in the same epoch.
+  void drop_features(int32_t broker);
   void set_config(const std::string& topic, const std::string& name, const std::string& value);
   // Another leader, in the next leader epoch; and other in-sync replicas.
   void elect(const std::string& topic, int32_t leader, std::vector<int32_t> isr, std::vector<int32_t> elr = {});

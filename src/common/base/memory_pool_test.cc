@@ -52,6 +52,22 @@ TEST_F(RequestMemory, small_requests_of_one_owner_do_not_exhaust_the_pool) {
   EXPECT_TRUE(MemoryClaim(pool, bob).grow_to(4 * mib));
 }
 
+TEST_F(RequestMemory, a_waiter_is_woken_once_and_one_that_leaves_returns_what_it_was_given) {
+  MemoryClaim holder(pool, alice);
+  ASSERT_TRUE(holder.grow_to(20 * mib));
+  MemoryClaim patient(pool, alice);
+  MemoryClaim leaving(pool, alice);
+  int wakes = 0;
+  for (MemoryClaim* claim : {&patient, &leaving}) ASSERT_FALSE(claim->grow_in_turn(5 * mib, [&] { ++wakes; }));
+  EXPECT_FALSE(MemoryClaim(pool, alice).grow_in_turn(mib, nullptr));
+  EXPECT_EQ(pool.waiters(), 2U);
+  holder.set(0);
+  EXPECT_EQ(wakes, 2);
+  leaving.stop_waiting();
+  EXPECT_TRUE(patient.grow_in_turn(5 * mib, nullptr));
+  EXPECT_EQ(pool.used(), 5 * mib);
+}
+
 TEST_F(RequestMemory, a_meter_keeps_the_result_in_the_claim_and_not_what_was_freed) {
   MemoryClaim claim(pool, alice);
   const auto text = metered(&claim, [] {

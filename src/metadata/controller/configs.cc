@@ -23,10 +23,10 @@ namespace castellan::controller {
 namespace {
 
 using config::ConfigMap;
+using config::min_isr_key;
 using config::Resource;
 using config::ResourceType;
 
-constexpr std::string_view min_isr_key = config::min_isr_key;
 constexpr std::string_view cordoned_key = "cordoned.log.dirs";
 
 std::optional<std::string_view> value_of(const ConfigMap& settings, std::string_view key) {

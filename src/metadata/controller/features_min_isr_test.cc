@@ -15,7 +15,7 @@ struct Cluster : FeatureCluster {
   void add_reporting_broker(int32_t id, int64_t min_isr) {
     add_broker(id);
     auto request = heartbeat_of(id);
-    wire::add_file_settings(request.unknown_tagged_fields, {.min_isr = min_isr});
+    request.unknown_tagged_fields.push_back({.tag = wire::min_isr_tag, .bytes = to_bytes(std::to_string(min_isr))});
     heartbeat(request);
   }
   void set(const std::string& broker, const std::string& value) {

@@ -164,7 +164,10 @@ const Case cases[] = {
   {"or a new disk",                      forced, {replaced, absent},                        2, 0, elect(1)},
 
   {"a member needs nobody who is down",  safe,    {member(log(4, 90)), absent, absent},     3, 0, clean(1)},
-  {"not even one that has reported",     safe,    {member(log(4, 90)), down(log(4, 99))},   2, 0, clean(1)},
+  {"one that has reported more gets a timeout", safe, {member(log(4, 90)), down(log(4, 99))}, 2, 0, timed(2)},
+  {"and no more",                        safe,    {member(log(4, 90)), down(log(4, 99))},   2, 30, clean(1)},
+  {"unless its records are committed",   safe,    {member(log(4, 90)), down(committed(91, log(4, 99)))}, 2, forever, wait(2)},
+  {"an equal log that is down gets none", safe,   {member(log(4, 90)), down(committed(90, log(4, 90)))}, 2, 0, clean(1)},
   {"but no other log replaces it",       safe,    {down(member(log(4, 90))), log(4, 99)},   1, forever, wait(1)},
   {"nor a member with a known loss",     safe,    {member(incomplete(log(4, 90))), log(4, 99)}, 1, forever, wait(1)},
   {"an equal log leaves it the leader",  safe,    {log(4, 90), member(log(4, 90))},         2, 0, clean(2)},

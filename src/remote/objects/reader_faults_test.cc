@@ -220,4 +220,15 @@ TEST(ReaderFaults, batches_whose_cache_file_was_closed_are_downloaded_again) {
   EXPECT_EQ(rig.consume(segment).bytes, local.bytes);
 }
 
+TEST(ReaderFaults, batches_that_become_corrupt_in_the_cache_are_downloaded_again) {
+  Rig rig;
+  const LocalSegment local = usual_segment();
+  const auto segment = rig.uploaded(local);
+  ASSERT_EQ(rig.consume(segment).bytes, local.bytes);
+  const log::FetchData cached = must(rig.read(segment, 100)).data;
+  must(std::const_pointer_cast<io::File>(cached.file)->write_at(cached.position + 100, as_bytes("damage")));
+  rig.advance(std::chrono::seconds(2));
+  EXPECT_EQ(rig.consume(segment).bytes, local.bytes);
+}
+
 }  // namespace castellan::objects::testing::reader_faults_test

@@ -369,8 +369,44 @@ TEST(PartitionState, LowWatermarkIsTheLowestStartOfTheLiving) {
   EXPECT_EQ(l.state.low_watermark(5), 4);
   auto changed = metadata(self, 5, 9);
   changed.replicas[1].is_active = false;
+  std::erase(changed.isr, second);
+  changed.replicas[1].may_be_in_elr = true;
+  l.state.apply(l.now, changed);
+  EXPECT_EQ(l.state.low_watermark(5), 4) << "it can be elected";
+  changed.replicas[1].may_be_in_elr = false;
   l.state.apply(l.now, changed);
   EXPECT_EQ(l.state.low_watermark(5), 5);
+}
+
+TEST(PartitionState, NeedsTwoCopiesOfThreeUnlessAnOperatorHasChosen) {
+  Leader l({self});
+  auto unset = metadata(self, 5, 9, {self});
+  unset.min_insync_replicas.reset();
+  l.state.apply(l.now, unset);
+  EXPECT_EQ(l.state.check_append(), ErrorCode::NOT_ENOUGH_REPLICAS);
+  unset.replicas[2].is_added = true;
+  l.state.apply(l.now, unset);
+  EXPECT_EQ(l.state.check_append(), ErrorCode::NONE) << "two replicas, one of which is being moved";
+  l.state.apply(l.now, metadata(self, 5, 10, {self}));
+  EXPECT_EQ(l.state.check_append(), ErrorCode::NONE);
+}
+
+TEST(PartitionState, KnowsWhatItsIsrHasAlsoBelowTheMinimum) {
+  Leader l({self, second});
+  auto strict = metadata(self, 5, 9, {self, second});
+  strict.min_insync_replicas = 3;
+  l.state.apply(l.now, strict);
+  l.state.on_log_end(l.now, 12);
+  l.fetch(second, 11);
+  EXPECT_TRUE(l.state.is_in_whole_isr(11));
+  EXPECT_FALSE(l.state.is_in_whole_isr(12));
+}
+
+TEST(PartitionState, ReportsItsChangeOfTheIsrOnceIfTheMetadataOvertakesTheResponse) {
+  Leader l({self, second});
+  ASSERT_TRUE(l.fetch(third, 10).alter);
+  EXPECT_EQ(l.state.apply(l.now, metadata(self, 5, 9)).isr_growth, 1);
+  EXPECT_FALSE(l.altered({.leader_epoch = 5, .partition_epoch = 9, .isr = {self, second, third}}).isr_growth);
 }
 
 TEST(OffsetWaiters, AreReleasedInOrderWhenTheMarkReachesThem) {

@@ -20,10 +20,11 @@ NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT = 6, 7
 LOGIN = "PLAIN", "alice", secure.PASSWORD
 
 
-def send_records(connection: wire.Connection, numbers: range, size: int = 0) -> list[int]:
+def send_records(connection: wire.Connection, numbers: range, size: int = 0, has_id: bool = True) -> list[int]:
     """Sends each number in a request of its own, and returns the correlation ids."""
     for number in numbers:
-        connection.send_produce("t", 0, wire.record_batch([(b"%d" % number, bytes(size))]))
+        producer = (7, 0, number) if has_id else ()
+        connection.send_produce("t", 0, wire.record_batch([(b"%d" % number, bytes(size))], *producer))
     return list(range(connection.correlation - len(numbers) + 1, connection.correlation + 1))
 
 
@@ -85,6 +86,16 @@ class Overlap(PipeliningCase):
         self.start_cluster()
         self.check_produce(DEPTH)
         self.check_commits(DEPTH)
+
+    def test_a_producer_without_idempotence_has_one_unacknowledged_batch_in_the_log(self) -> None:
+        self.start_cluster()
+        leader = self.cluster.node(1)
+        client = self.enterContext(leader.connect(timeout=30))
+        with self.paused_follower(leader):
+            sent = send_records(client, range(100), has_id=False)
+            self.assert_appends_only(leader, 1)
+        self.assert_acknowledged(client, sent)
+        self.assert_stored(leader, 100)
 
     def test_nothing_overlaps_with_a_depth_of_1(self) -> None:
         self.start_cluster({"castellan.connection.pipeline.depth": "1"})

@@ -119,6 +119,18 @@ class BucketOwner(TieredCase):
             drill.stop()
             self.assertEqual(self.contents(), before)
 
+    def test_a_copy_of_running_disks_deletes_nothing(self):
+        original = self.production()
+        copy = self.enterContext(Node("castellan", folder_settings(self.root), start=False))
+        original.pause()
+        shutil.copytree(original.data, copy.data)
+        original.resume()
+        with copy.start().connect() as connection:
+            self.assertEqual(connection.delete_topic("t"), 0)
+        self.wait_refusal(copy, "as after a start from a backup")
+        self.assert_serves(original, "t")
+        self.assertNotIn("only reads the remote storage", original.log_text())
+
     def test_a_take_over_stops_the_former_owner_until_it_takes_the_bucket_back(self):
         former = self.production()
         former.stop()

@@ -155,10 +155,11 @@ class Broken(WithPeers):
         self.assert_finds(broker, "error authorization", "This node is User:CN=broker,O=Big Shop")
         self.assert_finds(node, "warning doubtful-setting", "Write User:CN=broker,O=Big Shop")
 
-    def test_min_insync_replicas_is_only_in_the_file_of_a_broker(self):
+    def test_the_cluster_has_a_lower_min_insync_replicas_than_the_file_of_a_broker(self):
         quorum = self.enterContext(Quorum(["castellan"], start=False))
         broker = quorum.broker
         broker.properties["min.insync.replicas"] = "2"
+        quorum.controllers[0].properties["min.insync.replicas"] = "1"
         quorum.start()
         cluster = ["--bootstrap-server", broker.bootstrap]
         self.assert_finds(cluster, "warning shadowed-setting", "min.insync.replicas=2", "default is 1")
