@@ -16,7 +16,8 @@ class LoadChecked : public LostFiles {
     log_ = bench_.open();
     for (int i = 0; i < 2; ++i) bench_.append(*log_, 1);
   }
-  Result<Bytes> load_from(int64_t offset) { return log_->read(offset, 1000, 2, true)->load_checked(); }
+  // The read itself trusts bytes that were written at that time.
+  Result<Bytes> load_from(int64_t offset) { return log_->read(offset, 1000, 2, true, WallTime{1000})->load_checked(); }
 
   std::unique_ptr<Log> log_;
 };

@@ -41,6 +41,7 @@ Result<std::optional<TimestampOffset>> search_segments(Log& log, int64_t timesta
     for (;;) {
       std::vector<BadBytes> bad;
       TRY(const auto place, segment->second->find_timestamp(timestamp, from, bad));
+      if (!bad.empty() && log.config().is_partition) TRY_VOID(segment->second->check_size());
       for (const BadBytes& range : bad) log.integrity().add(segment, range);
       if (!bad.empty()) {
         const int64_t passed_end = place ? place->base_offset : log.segments().end_of(segment);

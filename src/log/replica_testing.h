@@ -85,7 +85,8 @@ struct Replica : CleanerBench {
     auto task = RepairTask::begin(*log, log->integrity().damaged_ranges().at(0), now, purpose).value();
     EXPECT_TRUE(task->scan());
     while (const auto offset = task->wanted()) {
-      const auto data = leader.log->read(*offset, 1, leader.log->log_end_offset(), true);
+      auto data = leader.log->read(*offset, 1, leader.log->log_end_offset(), true);
+      if (data) data->corrected_epoch.reset();  // as a leader of Apache Kafka
       const auto step = data ? task->add(*data->load(), false, leader.log->high_watermark()) : task->keep();
       EXPECT_TRUE(step || task->may_widen()) << step.error().message;
       if (!step) break;

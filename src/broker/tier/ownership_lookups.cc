@@ -99,9 +99,11 @@ void Ownership::read_object(Field field, const std::string& prefix, TopicId owne
                                    objects::decode_owner, on_read);
 }
 
-// The second test of the time covers a writer whose clock is ahead.
+// A copy of running disks looks like a crash. The original of a copy of stopped ones has renewed the object at its
+// start. The second test of the time covers a writer whose clock is ahead.
 bool Ownership::may_have_writer(const objects::Owner& object) {
-  if (written_ms_ || object.position.offset >= first_offset_) return false;
+  const bool has_stopped_cleanly = services_.partitions.directories().previous_broker_epoch() >= 0;
+  if (has_stopped_cleanly || written_ms_ || object.position.offset >= first_offset_) return false;
   const Now now = context_.now();
   if (last_seen_write_.first != object.written_ms) last_seen_write_ = {object.written_ms, now.monotonic};
   const auto silence = 2 * renewal_period();

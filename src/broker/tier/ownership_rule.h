@@ -58,7 +58,7 @@ struct Evidence {
   bool is_other_restore = false;  // The restore tool has made its owner id, which is not this cluster's.
   bool checks_take_over = false;  // See objects::Owner.
   bool is_recent = false;         // It cannot remain from an earlier bucket or prefix.
-  bool may_have_writer = false;   // It was renewed a moment ago, but not since this process has started.
+  bool may_have_writer = false;   // This broker has crashed, and it was renewed a moment ago, but not since then.
   Lookup take_over = Lookup::unasked;
   Position position = Position::unasked;
 

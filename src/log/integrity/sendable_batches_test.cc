@@ -18,6 +18,7 @@ class LaterDamage : public LogTest {
   static constexpr WallTime later{1000 + VerifiedRanges::lifetime_ms};
 
   void SetUp() override {
+    bench_.config.is_partition = true;
     log_ = bench_.open();
     for (int i = 0; i < 4; ++i) bench_.append(*log_, 1);
   }

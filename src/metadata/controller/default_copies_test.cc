@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "common/config/min_isr.h"
+#include "metadata/controller/features.h"
 #include "metadata/controller/test_cluster.h"
 #include "protocol/wire/messages/alter_configs_request.h"
 #include "protocol/wire/messages/incremental_alter_configs_request.h"
@@ -16,6 +17,9 @@ namespace default_copies_test {
 struct Cluster : TestCluster {
   explicit Cluster(int32_t brokers, const config::ConfigMap& file = {})
       : TestCluster({{"metadata.version", 33}, {"eligible.leader.replicas.version", 1}}, file) {
+    ControllerResult bootstrap;
+    append_cluster_min_isr(context(), 1, false, bootstrap.records);
+    take(std::move(bootstrap));
     for (int32_t id = 1; id <= brokers; ++id) add_castellan(id);
   }
 

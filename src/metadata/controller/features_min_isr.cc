@@ -84,7 +84,8 @@ std::vector<std::string> append_elr_safety_records(const Context& context, Metad
           before.emplace(std::to_string(id.value), context.heartbeats->file_settings(broker).min_isr).first;
       after = std::max(after, entry->second);
     }
-    append_cluster_min_isr(context, *after, !dynamic.empty(), records);
+    const bool is_dynamic = std::ranges::any_of(dynamic, [&](const auto& entry) { return entry.second == after; });
+    append_cluster_min_isr(context, *after, is_dynamic, records);
   }
   for (const auto& [broker, value] : dynamic) append_min_isr_record(broker, std::nullopt, records);
   return describe_min_isr_changes(before, *after);

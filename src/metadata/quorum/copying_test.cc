@@ -109,7 +109,7 @@ TEST_F(CopyingTest, a_damaged_batch_is_never_sent_and_a_snapshot_takes_its_place
   world.run_for(std::chrono::seconds(2));
   EXPECT_GT(fetch(), batch->base_offset());
   ASSERT_EQ(many.lines.size(), 1u);
-  EXPECT_TRUE(many.lines[0].contains("has a damaged batch at byte")) << many.lines[0];
+  EXPECT_TRUE(many.lines[0].contains("is damaged at byte")) << many.lines[0];
 }
 
 TEST_F(CopyingTest, a_snapshot_is_the_same_in_one_piece_and_in_many) {
