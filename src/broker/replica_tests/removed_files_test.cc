@@ -60,7 +60,8 @@ TEST(RemovedFiles, a_consumer_continues_behind_segments_that_all_replicas_have_l
   for (const int32_t broker : {1, 2, 3}) {
     for (const int64_t base : {0, 2}) cluster.lose(broker, base);
   }
-  for (int i = 0; i < 60 && error_of(cluster.consume(0)) != ErrorCode::NONE; ++i)
+  // The last leader's high watermark waits for a second replica in the ISR.
+  for (int i = 0; i < 100 && values_of(cluster.consume(0)).size() < 2; ++i)
     cluster.run_for(std::chrono::milliseconds(200));
   EXPECT_EQ(values_of(cluster.consume(0)), (std::vector<std::string>{"4", "5"}));
 }

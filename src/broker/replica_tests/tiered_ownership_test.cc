@@ -15,8 +15,11 @@ const std::string metadata_folder = "/data/__cluster_metadata-0";
 
 class TieredOwnership : public TieredTest {
  protected:
+  // The tests change what broker 1 sees. The others renew the object only once it is 30 s old.
   void begin_with_segments() {
-    begin();
+    begin({1}, {},
+          {{"broker-2.remote.log.manager.task.interval.ms", "30000"},
+           {"broker-3.remote.log.manager.task.interval.ms", "30000"}});
     write_segments({"a", "b"});
     ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
   }
@@ -34,7 +37,7 @@ class TieredOwnership : public TieredTest {
 
   void restart(const std::function<void()>& while_down = [] {}) {
     cluster_->restart(1, while_down);
-    cluster_->run_for(1s);
+    cluster_->run_for(3s);  // After a crash, it leaves the object alone for two periods.
   }
 
   void expect_only_reads() {
@@ -96,19 +99,23 @@ class TieredOwnership : public TieredTest {
   }
 };
 
-TEST_F(TieredOwnership, manifests_have_the_lineage_and_an_idle_owner_sends_no_request) {
+TEST_F(TieredOwnership, manifests_have_the_lineage_and_an_idle_owner_only_renews_its_object) {
   begin_with_segments();
   EXPECT_EQ(owner().cluster_id, "cluster");
   EXPECT_FALSE(owner().lineage.is_zero());
   EXPECT_EQ(objects::decode_manifest(contents().at(keys(".rsm-manifest").at(0)))->lineage, owner().lineage);
   const auto requests = std::make_shared<int>();
-  cluster_->store_faults = [requests](auto, const auto&) { return ++*requests, StoreFault::none; };
+  cluster_->store_faults = [requests](auto, const std::string& key) {
+    if (!key.starts_with("castellan/")) ++*requests;
+    return StoreFault::none;
+  };
   cluster_->run_for(60s);
   EXPECT_EQ(*requests, 0);
 }
 
 TEST_F(TieredOwnership, each_start_advances_the_position) {
   begin_with_segments();
+  cluster_->set_config("t", "max.message.bytes", "5000");
   ASSERT_LT(owner().position.offset, cluster_->image.last_offset.value);
   restart();
   EXPECT_EQ(owner().position.offset, cluster_->image.last_offset.value);
@@ -366,7 +373,8 @@ TEST_F(TieredOwnership, a_bucket_without_an_owner_is_claimed_also_after_failed_r
 
 TEST_F(TieredOwnership, a_running_owner_does_not_claim_a_store_that_has_become_empty) {
   begin_with_segments();
-  cluster_->run_for(2s);
+  const int64_t written_ms = owner().written_ms;
+  ASSERT_TRUE(eventually([&] { return owner().written_ms > written_ms; }));  // No renewal is in flight then.
   const auto right = std::exchange(contents(), {});
   write_segments({"c"});
   cluster_->run_for(5s);

@@ -103,6 +103,12 @@ TestCluster::TestCluster(int brokers, const config::ConfigMap& settings) {
                                {"controller.quorum.bootstrap.servers", "127.0.0.1:8999"},
                                {"log.dirs", "/data"}};
     for (const auto& [key, value] : settings) given[key] = value;
+    // A key such as "broker-2.NAME" sets NAME for that broker alone.
+    const std::string own_prefix = fmt::format("broker-{}.", id);
+    for (const auto& [key, value] : settings) {
+      if (key.starts_with("broker-")) given.erase(key);
+      if (key.starts_with(own_prefix)) given[key.substr(own_prefix.size())] = value;
+    }
     auto parsed = config::ServerConfig::parse(given);
     CHECK(parsed.has_value(), "{}", parsed.error().message);
     TestBroker::must(node.disk.make_directories("/data"));

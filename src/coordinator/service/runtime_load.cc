@@ -19,9 +19,9 @@ namespace {
 constexpr uint32_t load_slice_bytes = 1 << 20;
 constexpr std::chrono::milliseconds load_retry_backoff{200};
 
-Result<Bytes> read_slice(log::Log& log, int64_t offset) {
+Result<Bytes> read_slice(log::Log& log, int64_t offset, WallTime now) {
   log.segments().prepare_append();  // what the shard writes next goes there
-  TRY(auto data, log.read(offset, load_slice_bytes, log.log_end_offset(), true));
+  TRY(auto data, log.read(offset, load_slice_bytes, log.log_end_offset(), true, now));
   return load_confirmed(log, data);
 }
 
@@ -76,7 +76,8 @@ void Runtime::load_slice(int32_t index) {
   store::look_up_without_waiting(
       context_,
       [this, index, slice] {
-        if (auto* partition = loading(index)) *slice = read_slice(*partition->log(), loading_.at(index).next_offset);
+        if (auto* partition = loading(index))
+          *slice = read_slice(*partition->log(), loading_.at(index).next_offset, context_.now().wall);
       },
       [this, index, slice] { take_slice(index, *slice); });
 }
