@@ -16,9 +16,10 @@ const std::string metadata_folder = "/data/__cluster_metadata-0";
 class TieredOwnership : public TieredTest {
  protected:
   // The tests change what broker 1 sees. The others renew the object only once it is 30 s old.
-  void begin_with_segments() {
+  void begin_with_segments(const std::string& interval_ms = "1000") {
     begin({1}, {},
-          {{"broker-2.remote.log.manager.task.interval.ms", "30000"},
+          {{"broker-1.remote.log.manager.task.interval.ms", interval_ms},
+           {"broker-2.remote.log.manager.task.interval.ms", "30000"},
            {"broker-3.remote.log.manager.task.interval.ms", "30000"}});
     write_segments({"a", "b"});
     ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
@@ -372,9 +373,10 @@ TEST_F(TieredOwnership, a_bucket_without_an_owner_is_claimed_also_after_failed_r
 }
 
 TEST_F(TieredOwnership, a_running_owner_does_not_claim_a_store_that_has_become_empty) {
-  begin_with_segments();
+  begin_with_segments("4000");
   const int64_t written_ms = owner().written_ms;
-  ASSERT_TRUE(eventually([&] { return owner().written_ms > written_ms; }));  // No renewal is in flight then.
+  ASSERT_TRUE(eventually([&] { return owner().written_ms > written_ms; }));
+  cluster_->run_for(2s);  // An upload trusts a check for a second.
   const auto right = std::exchange(contents(), {});
   write_segments({"c"});
   cluster_->run_for(5s);
