@@ -290,6 +290,24 @@ groups:
           description: "They take memory until they expire. An application may create a producer for each record."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/producer-ids.md
 
+      - alert: CastellanMemoryFilling
+        expr: castellan_stored_state_memory_bytes / ignoring (use) castellan_memory_limit_bytes{use="stored_state"} > 0.8
+          or process_resident_memory_bytes / ignoring (use) castellan_memory_limit_bytes{use="process"} > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is near a limit of its memory."
+          description: "At the limit it refuses new groups, producer ids and topics."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/memory.md
+
+      - alert: CastellanRequestMemoryFull
+        expr: increase(castellan_request_limit_exceeded_total{limit=~"total_memory|stalled_client"}[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has closed connections, because requests had taken all their memory."
+          description: "Its log names the clients."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/memory.md
+
       - alert: CastellanCertificateExpires
         expr: castellan_certificate_valid_seconds < 14 * 86400
         for: 10m

@@ -6,6 +6,7 @@
 #include "broker/broker.h"
 #include "broker/handlers/handlers.h"
 #include "broker/sliced_request.h"
+#include "broker/state_limit.h"
 #include "protocol/wire/messages/add_offsets_to_txn_request.h"
 #include "protocol/wire/messages/add_partitions_to_txn_request.h"
 #include "protocol/wire/messages/alter_configs_request.h"
@@ -16,6 +17,8 @@
 #include "protocol/wire/messages/consumer_group_describe_response.h"
 #include "protocol/wire/messages/consumer_group_heartbeat_request.h"
 #include "protocol/wire/messages/create_delegation_token_request.h"
+#include "protocol/wire/messages/create_partitions_request.h"
+#include "protocol/wire/messages/create_topics_request.h"
 #include "protocol/wire/messages/delete_groups_request.h"
 #include "protocol/wire/messages/delete_records_request.h"
 #include "protocol/wire/messages/delete_share_group_offsets_request.h"
@@ -136,6 +139,17 @@ void serve(Broker& broker, RequestPtr request) {
   handler(broker, std::move(request), body);
 }
 
+template <class Body>
+void refuse_each_of(Request& request, const Error& error) {
+  Body body;
+  if (read_body(request, Body::info(), &body)) refuse_over_limit(request, &body, error);
+}
+
+void refuse_each(Request& request, const Error& error) {
+  if (request.start().api->key == ApiKey::CREATE_TOPICS) refuse_each_of<wire::CreateTopicsRequest>(request, error);
+  else refuse_each_of<wire::CreatePartitionsRequest>(request, error);
+}
+
 // clang-format off
 constexpr Api table[] = {
     {ApiKey::PRODUCE, {3, 13}, 0, Of::handler, serve_on_any_reactor<wire::ProduceRequest, handle_produce>},
@@ -236,6 +250,9 @@ wire::VersionRange served_versions(const Api& api, const config::ServerConfig& s
 }
 
 void forward_to_controller(Broker& broker, RequestPtr request) {
+  if (const StateLimit* limit = broker.reached_state_limit();
+      limit && adds_partitions(request->start(), request->body(), broker.image(), broker.rights(*request)))
+    return refuse_each(*request, limit->refuse(*request, "topics and partitions"));
   io::ControllerRequest call;
   call.api_key = static_cast<int16_t>(request->start().api->key);
   call.api_version = request->version();

@@ -17,6 +17,7 @@
 #include "broker/quotas.h"
 #include "broker/produce/refused_batches.h"
 #include "broker/fetch/shared_fetch_sessions.h"
+#include "broker/state_limit.h"
 #include "broker/tier/remote_log_manager.h"
 #include "broker/topic_creation.h"
 #include "common/base/planted_fault.h"
@@ -65,8 +66,8 @@ std::unique_ptr<store::DirectoryThreads> directory_threads_of(const Surroundings
 void warn_if_min_isr_is_shadowed(const config::ServerConfig& file, const config::ServerConfig& effective, const config::ConfigMap& own_dynamic) {
   constexpr config::IntegerKey key = "min.insync.replicas";
   const int64_t wanted = file.values.integer(key), actual = effective.values.integer(key);
-  if (actual >= wanted || own_dynamic.contains(key)) return;
-  spdlog::warn("{0}={1} in this broker's file has no effect, because the cluster's dynamic default is {2}. To raise that, run: "
+  if (actual == wanted || !file.given.contains(key) || own_dynamic.contains(key)) return;
+  spdlog::warn("{0}={1} in this broker's file has no effect, because the cluster's dynamic default is {2}. To change that, run: "
                "kafka-configs.sh --bootstrap-server HOST:PORT --alter --entity-type brokers --entity-default --add-config {0}={1}",
                key, wanted, actual);
 }
@@ -327,6 +328,10 @@ void Broker::handle(RequestPtr request) {
   const auto charge = request->charge = quotas_->open(*request);
   api->handle(*this, std::move(request));
   if (charge) charge->on_handled();
+}
+
+const StateLimit* Broker::reached_state_limit() const {
+  return options_.state_limit && options_.state_limit->is_reached() ? options_.state_limit : nullptr;
 }
 
 void Broker::on_closed(uint64_t connection) {

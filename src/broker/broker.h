@@ -73,6 +73,7 @@ class ProducerIds;
 class Quotas;
 class RefusedBatches;
 class SharedFetchSessions;
+class StateLimit;
 class TopicCreation;
 
 using image::ImagePtr;
@@ -143,6 +144,7 @@ struct Options {
   std::shared_ptr<tier::Settings> remote_storage;
   size_t fetch_session_bytes = SIZE_MAX;  // share sessions get a quarter of it in addition
   size_t cleaner_bytes = SIZE_MAX;        // limits the default of log.cleaner.dedupe.buffer.size
+  const StateLimit* state_limit = nullptr;  // It outlives the broker. Null means no limit.
 };
 
 class Broker {
@@ -213,6 +215,8 @@ class Broker {
   }
   NodeId node_id() const { return context_.node_id; }
   const Options& options() const { return options_; }
+  // Returns the limit on stored state if it is reached, and otherwise null. Any reactor.
+  const StateLimit* reached_state_limit() const;
   Deadlines& deadlines() { return context_.deadlines; }
   Prng& prng() { return context_.prng; }
 

@@ -2,7 +2,8 @@
 // Castellan authors
 
 // Hands a client's request to the group coordinator, once it is known that no other broker still has its groups
-// (coordinator/service/former_coordinators.h). `reply` is called once, now or later. The broker's loop.
+// (coordinator/service/former_coordinators.h). `reply` is called once, now or later, unless the request
+// is refused here. The broker's loop.
 
 #pragma once
 
@@ -11,9 +12,13 @@
 
 namespace castellan::broker {
 
+// Refuses a request that would create a group beyond the limit on stored state. Returns true if it has responded.
+bool refuse_new_group(Broker& broker, Request& request, const group::ApiRequest& input);
+
 // Returns true if the coordinator has the request now.
 inline bool pass_to_groups(Broker& broker, const RequestPtr& request, group::ApiRequest input,
                            coordinator::Groups::Reply reply) {
+  if (refuse_new_group(broker, *request, input)) return false;
   const auto questions = coordinator::FormerCoordinators::questions_for(broker.groups().coordinator(), input);
   if (questions.empty()) {
     broker.groups().handle(std::move(input), std::move(reply));

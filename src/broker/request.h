@@ -60,6 +60,8 @@ class Request {
   virtual void release(Frame /*frame*/) {}
   // Returns a place that all requests of the connection share, or null if it does not pipeline. Valid until release().
   virtual std::shared_ptr<void>* connection_state() { return nullptr; }
+  // Returns true if no response can reach the client any more. Valid until the response.
+  virtual bool is_connection_closed() const { return false; }
   virtual void send(wire::OutputChain frame) = 0;           // size, header and body
   virtual void send_nothing() = 0;
   virtual void close(const std::string& reason) = 0;

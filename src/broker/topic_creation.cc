@@ -6,6 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "broker/broker.h"
+#include "broker/state_limit.h"
 #include "replica/manager/topic_names.h"
 #include "protocol/wire/messages/create_topics_response.h"
 
@@ -103,6 +104,10 @@ void TopicCreation::complain(const std::string& name, std::string why) {
 
 ErrorCode TopicCreation::create_on_demand(const Request& client, const std::string& name) {
   if (!store::is_valid_topic_name(name)) return ErrorCode::INVALID_TOPIC_EXCEPTION;
+  if (const StateLimit* limit = broker_.reached_state_limit(); limit && !store::is_internal_topic(name)) {
+    limit->refuse(client, "topics and partitions");
+    return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;  // Clients expect no other error for a topic that is missing.
+  }
   // The brokers create that topic with its own settings.
   if (name != store::remote_log_metadata_topic && under_way_.size() < creations_max) create_named(&client, name);
   return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;

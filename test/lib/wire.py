@@ -241,9 +241,9 @@ class Connection:
         reader.raw(8)  # the throttle time, one resource
         return reader.int16()
 
-    def delete_records(self, topic, partition, offset):
+    def delete_records(self, topic, partition, offset, timeout_ms=30000):
         """(error, low watermark)"""
-        reader = self.call(DELETE_RECORDS, 0, array([string(topic) + array([struct.pack(">iq", partition, offset)])]) + struct.pack(">i", 30000))
+        reader = self.call(DELETE_RECORDS, 0, array([string(topic) + array([struct.pack(">iq", partition, offset)])]) + struct.pack(">i", timeout_ms))
         reader.int32()
         answers = reader.array(lambda: (reader.string(), reader.array(lambda: (reader.int32(), reader.int64(), reader.int16()))))
         _, low_watermark, error = answers[0][1][0]

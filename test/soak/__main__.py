@@ -25,6 +25,8 @@ def arguments():
     parser.add_argument("--round-trip-ms", type=float, default=0, help="between the nodes (default: 0)")
     parser.add_argument("--quotas", action="store_true", help="a byte rate that throttles the producers")
     parser.add_argument("--reauthenticate", action="store_true", help="the producers' SASL sessions last 3 s")
+    parser.add_argument("--memory-mb", type=int, help="a cgroup's limit for each node")
+    parser.add_argument("--slow-clients", action="store_true", help="clients stall, and the only fault pauses node 3")
     parser.add_argument("--in-flight", type=int, choices=range(1, 6), help="default: 5, or 1 beside Apache Kafka")
     parser.add_argument("--faults", nargs="+", choices=faults.KINDS, default=list(faults.KINDS), metavar="FAULT")
     parser.add_argument("--file-system", choices=["ext4", "xfs"], default="ext4")
@@ -44,7 +46,14 @@ def main():
     begun = time.monotonic()
     deadline = begun + options.minutes * 60
     clusters = failures = rounds = power_failures = records = mixed_seconds = offloaded = 0
-    conditions = Conditions(options.round_trip_ms, options.quotas, options.reauthenticate, options.in_flight)
+    conditions = Conditions(
+        options.round_trip_ms,
+        options.quotas,
+        options.reauthenticate,
+        options.in_flight,
+        options.memory_mb,
+        options.slow_clients,
+    )
     effects = Counter()
     while time.monotonic() < deadline and (options.keep_going or not failures):
         seed, started = options.seed + clusters, time.monotonic()
@@ -57,7 +66,10 @@ def main():
         try:
             with run:
                 while run.rounds < options.rounds and time.monotonic() < deadline:
-                    run.round(faults.choose(run.random, run.cluster, options.faults))
+                    if options.slow_clients:
+                        run.round([faults.Fault("pause", [run.cluster.nodes[2]])])
+                    else:
+                        run.round(faults.choose(run.random, run.cluster, options.faults))
                 records += run.check()
         except Exception:
             traceback.print_exc()

@@ -15,6 +15,7 @@ from lib.node import Node
 from lib.ports import free_ports
 from soak.bucket import Bucket
 from soak.conditions import EFFECTS, PRODUCER_BYTE_RATE
+from soak.memory_group import MemoryGroup
 
 VOTERS = 3
 DISK_MEGABYTES = 320
@@ -62,6 +63,8 @@ class Machine(Member):
         self.properties.update(PROPERTIES | conditions.properties())
         self.producer_port = free_ports(1)[0] if conditions.reauthenticates else self.port
         self._delay = delay
+        megabytes = conditions.memory_megabytes
+        self.memory_group = MemoryGroup(str(node_id), megabytes) if megabytes else None
         self.take_new_addresses()
         if node_id <= VOTERS:
             self.properties["controller.quorum.auto.join.enable"] = "true"
@@ -76,6 +79,9 @@ class Machine(Member):
         self.alarms = Counter()  # not yet judged
         self.effects = Counter()  # of the conditions
         self._counted = Counter()  # of the running process
+
+    def server_command(self):
+        return [*(self.memory_group.prefix if self.memory_group else []), *super().server_command()]
 
     def take_new_addresses(self):
         """Changes the ports at which the other nodes reach it. That of the clients stays, as a DNS name would."""
@@ -241,6 +247,8 @@ class SoakCluster(Cluster):
             node.close()
             if keep_files:
                 subprocess.run(["cp", "-a", "--sparse=always", node.data, node.folder / "data"])
+            if node.memory_group:
+                node.memory_group.close()
             node.disk.close()
             shutil.rmtree(node.disk.path, ignore_errors=True)
         if self._delay:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""What holds for a whole run beside its faults: a delay between the nodes, quotas, and sessions that expire."""
+"""What holds for a whole run beside its faults: a delay between the nodes, quotas, logins, and little memory."""
 
 from collections import Counter
 from dataclasses import dataclass
@@ -11,10 +11,11 @@ USER = "soak"
 SESSION_MS = 3000
 # For each producer on each broker. A producer offers about that much, so its bursts are throttled.
 PRODUCER_BYTE_RATE = 4000
-THROTTLED, REAUTHENTICATED = "throttled requests", "re-authentications"
+THROTTLED, REAUTHENTICATED, LIMITED = "throttled requests", "re-authentications", "exceeded limits"
 # These counters show that a condition has had an effect.
 EFFECTS = {
     "castellan_quota_throttled_total": THROTTLED,
+    "castellan_request_limit_exceeded_total": LIMITED,
     "kafka_server_socket_server_metrics_successful_reauthentication_total": REAUTHENTICATED,
 }
 
@@ -25,6 +26,8 @@ class Conditions:
     has_quotas: bool = False
     reauthenticates: bool = False
     in_flight: int | None = None  # for each connection of a producer; None lets the run choose
+    memory_megabytes: int | None = None  # of each node
+    has_slow_clients: bool = False
 
     def properties(self) -> dict[str, str]:
         """Returns the settings of each node. The listener PRODUCERS exists only with re-authentication."""
@@ -40,5 +43,5 @@ class Conditions:
         return {"SOAK_USER": USER, "SOAK_PASSWORD": secure.PASSWORD} if self.reauthenticates else {}
 
     def missing_effects(self, counted: Counter[str]) -> list[str]:
-        expected = {THROTTLED: self.has_quotas, REAUTHENTICATED: self.reauthenticates}
+        expected = {THROTTLED: self.has_quotas, REAUTHENTICATED: self.reauthenticates, LIMITED: self.has_slow_clients}
         return [effect for effect, is_expected in expected.items() if is_expected and not counted[effect]]

@@ -25,6 +25,7 @@ from soak.cluster import SoakCluster
 from soak.conditions import Conditions
 from soak.promises import Barrier, History, Promises
 from soak.replica_files import Copy, Record, read_replica
+from soak.slow_clients import SlowClients
 from soak.workload import ALL_PRODUCERS, LOCAL_RETENTION_BYTES, Workload
 
 RECOVERY_SECONDS = 120  # after which a partition counts as stuck
@@ -53,6 +54,7 @@ class Run:
             raise
         self.history = History()
         self.rounds = 0
+        self.slow_clients = None
         self.offloaded_replicas = 0  # They have deleted local segments of synced-0.
         self._synced_at = None  # since then, all replicas have had the earlier records on disk
 
@@ -67,6 +69,8 @@ class Run:
             # A leader of Apache Kafka lets a batch overtake a refused one.
             in_flight = self.conditions.in_flight or (1 if self.cluster.is_mixed else 5)
             self.workload.start(self.cluster.bootstrap, self.seed, in_flight, self.cluster.producer_bootstrap)
+            if self.conditions.has_slow_clients:
+                self.slow_clients = SlowClients(self.cluster)
             self.recover()
         except BaseException as error:
             self.__exit__(type(error), error, None)
@@ -75,6 +79,8 @@ class Run:
 
     def __exit__(self, _type, error, _traceback):
         keep = isinstance(error, Exception) or bool(os.environ.get("KEEP"))
+        if self.slow_clients:
+            self.slow_clients.close()
         self.workload.close()
         self.cluster.close(keep)
         if not keep:
@@ -183,6 +189,10 @@ class Run:
 
     def check(self):
         """Ends the run. Returns the number of records that the producers reported as delivered."""
+        if slow := self.slow_clients:
+            slow.close()
+            self.note(f"{slow.writes} large writes beside the stalled clients")
+            assert slow.writes and not slow.failures, f"writes of the healthy producer have failed: {slow.failures[:8]}"
         self.workload.finish()
         self._wait_for(lambda: self.cluster.unhealthy() or self._unreplicated())
         copies = {partition: [] for partition in self.workload.partitions}

@@ -7,6 +7,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/handlers/late_copy.h"
 #include "broker/produce/producer_ids.h"
+#include "broker/state_limit.h"
 #include "coordinator/service/groups.h"
 #include "coordinator/service/transactions.h"
 #include "coordinator/transaction/listing.h"
@@ -118,11 +119,25 @@ void add_partitions(Broker& broker, const RequestPtr& request, const AddedTransa
 
 }  // namespace
 
+namespace {
+
+// An idempotent producer that asks with its former id only recovers from an error.
+bool is_new_producer(Broker& broker, const wire::InitProducerIdRequest& body) {
+  if (!body.transactional_id) return body.producer_id == -1;
+  const auto* shard =
+      broker.transactions().shards().active(broker.transactions().partition_for(*body.transactional_id));
+  return shard && !shard->transactions().contains(*body.transactional_id);
+}
+
+}  // namespace
+
 void handle_init_producer_id(Broker& broker, RequestPtr request, wire::InitProducerIdRequest& body) {
   const auto allowed = check_may_init(broker.rights(*request), body);
   auto respond = reply_with_producer<wire::InitProducerIdResponse>(request);
   if (!allowed) return respond({allowed.error().code});
   if (const auto error = check_init(broker.server().values, body); error != ErrorCode::NONE) return respond({error});
+  if (const StateLimit* limit = broker.reached_state_limit(); limit && is_new_producer(broker, body))
+    return respond({limit->refuse(*request, "producer ids").code});
   if (!body.transactional_id) {
     return broker.producer_ids().next([respond = std::move(respond)](const Result<int64_t>& id) {
       respond(id ? transaction::Outcome{.producer = {*id, 0}} : transaction::Outcome{id.error().code});

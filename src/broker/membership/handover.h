@@ -28,7 +28,7 @@ class Handover {
 
   // Any reactor. A Produce request asks under its partition's lock, after its append.
   bool is_expected() const { return is_expected_; }
-  // Calls `ready` when the broker is ready, and after wire::max_handover_wait at the latest.
+  // Calls `ready` when the broker is ready, or when the followers no longer make progress.
   void prepare(std::function<void()> ready);
   // Follows a new notice of the controller.
   void on_image();
@@ -38,7 +38,21 @@ class Handover {
  private:
   using LogEnds = std::vector<std::pair<TopicIdPartition, int64_t>>;
 
-  void await_isr(LogEnds ends, MonotonicTime due, std::function<void()> ready);
+  struct Wait {
+    std::function<void()> ready;
+    MonotonicTime begun;
+    LogEnds ends;  // that an ISR lacks
+    MonotonicTime ends_taken;
+    int64_t missing = INT64_MAX;  // the offsets that the slowest followers lacked at the last progress
+    MonotonicTime progressed;
+    MonotonicTime announced;
+  };
+
+  void expect();
+  void take_log_ends(Wait& wait);
+  // Removes the ends that their ISRs have reached, and returns how many offsets are still missing.
+  int64_t count_missing(LogEnds& ends);
+  void await_isr(Wait wait);
 
   Broker& broker_;
   std::atomic<bool> is_expected_ = false;

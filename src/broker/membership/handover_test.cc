@@ -52,5 +52,29 @@ TEST_F(LeaderHandover, waits_one_second_for_a_follower_that_hangs_and_ends_after
   EXPECT_FALSE(cluster_.at(1).handover().is_expected());
 }
 
+TEST(SlowHandover, lasts_while_a_follower_is_copying) {
+  TestCluster cluster(2, {{"replica.socket.timeout.ms", "600"}, {"replica.fetch.backoff.ms", "50"}});
+  cluster.create_topic("t", {1, 2});
+  ASSERT_EQ(cluster.produce(1, "t", "first"), ErrorCode::NONE);
+  cluster.cut_off(2);
+  for (int count = 0; count < 200; ++count) ASSERT_EQ(cluster.produce(1, "t", "backlog", 1), ErrorCode::NONE);
+  bool is_ready = false;
+  cluster.at(1).handover().prepare([&] { is_ready = true; });
+  // The follower's progress is reported by hand, one record in each 100 ms.
+  auto request = fetch("t", 0, 0);
+  request.replica_id = 2;
+  for (int64_t offset = 1; offset <= 60; ++offset) {
+    request.topics.at(0).partitions.at(0).fetch_offset = offset;
+    cluster.call<wire::FetchResponse>(1, request, 12);
+    cluster.pass(milliseconds(100));
+  }
+  EXPECT_FALSE(is_ready);
+  EXPECT_TRUE(cluster.at(1).handover().is_expected());
+  cluster.reconnect(2);
+  cluster.run_for(milliseconds(1000));
+  EXPECT_TRUE(is_ready);
+  EXPECT_EQ(cluster.values(2, "t").size(), 201U);
+}
+
 }  // namespace handover_test
 }  // namespace castellan::broker

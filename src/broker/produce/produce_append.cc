@@ -9,6 +9,7 @@
 #include "broker/observability/metrics.h"
 #include "broker/processor.h"
 #include "broker/produce/produce_claim.h"
+#include "broker/state_limit.h"
 #include "common/base/planted_fault.h"
 #include "replica/manager/partitions/sendable.h"
 #include "replica/manager/replica_manager.h"
@@ -70,6 +71,8 @@ class LockedAppend {
       return refuse_with_log_start({error, std::string(earlier_batch_message)});
     if (may_overtake_first_batch(now))
       return refuse({ErrorCode::NOT_LEADER_OR_FOLLOWER, std::string(first_batch_message)});
+    if (adds_producer_beyond_limit())
+      return refuse(broker_.options().state_limit->refuse(*state_.request, "producer ids"));
     if (lacks_lease && broker_.lease().is_isolated(partition_, now))
       return refuse({ErrorCode::NOT_LEADER_OR_FOLLOWER, std::string(no_lease_message)});
     if (state_.transactional_id && !verdicts && needs_verification(partition_, batch_.records))
@@ -125,6 +128,12 @@ class LockedAppend {
     if (!batch_.sequenced || batch_.sequenced->first_sequence == 0 || state_.transactional_id) return false;
     return state_.acks != 0 && !partition_.log()->producers().find(batch_.sequenced->key.producer_id) &&
            !broker_.refused_batches().has_entry(*batch_.sequenced);
+  }
+
+  bool adds_producer_beyond_limit() const {
+    const StateLimit* limit = broker_.options().state_limit;
+    return limit && batch_.sequenced && !partition_.log()->producers().find(batch_.sequenced->key.producer_id) &&
+           limit->is_far_exceeded();
   }
 
   bool check_leader() {

@@ -153,6 +153,7 @@ void ProduceJob::await_end_of(ReleasedRequest& earlier) {
       const auto self = weak.lock();
       if (!self) return;
       context.deadlines.cancel(timer);
+      self->state_.drop_if_abandoned();
       self->resume();
     });
   });

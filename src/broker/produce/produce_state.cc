@@ -58,6 +58,13 @@ void ProduceState::defer() {
   release_within_quotas(*request, Request::Frame::kept);
 }
 
+void ProduceState::drop_if_abandoned() {
+  if (acks == 0 || !earlier_at_deferral || !request->is_connection_closed()) return;
+  for (ProducedBatch& batch : batches) {
+    if (!batch.records.empty()) batch.refuse(ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  }
+}
+
 void ProduceState::announce(std::shared_ptr<void>& connection_state, ReleasedRequest::Logs logs) {
   released = std::make_shared<ReleasedRequest>(std::move(logs));
   if (!connection_state) connection_state = std::make_shared<UnacknowledgedBatches>();

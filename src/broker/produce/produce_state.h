@@ -57,6 +57,9 @@ struct ProduceState {
   // The same while a batch waits for an earlier response, so that other partitions need not wait too. It does nothing
   // if a batch has a producer id, because a refusal must then stop the later requests.
   void defer();
+  // Refuses the remaining batches of a deferred request whose connection is closed. Its client sends them again, so
+  // they would be stored twice, and among newer ones.
+  void drop_if_abandoned();
   // Sends what is known, with the addresses of leaders that it names.
   void respond(Processor& processor);
 

@@ -39,6 +39,10 @@ COUNTER(castellan_request_limit_exceeded_total, "limit", "",
     "Requests that exceeded a [limit](limits.md#request-limits).")
 GAUGE(castellan_request_memory_bytes, "", "",
     "Memory that requests and their responses have claimed. Those of up to 64 KiB do not count.")
+GAUGE(castellan_stored_state_memory_bytes, "", "",
+    "Memory in use, less the claims of requests. Far below its limit, it includes memory that was freed.")
+GAUGE(castellan_memory_limit_bytes, "use", "",
+    "The usable memory (`process`), and the [limits](../operations/sizing.md#memory) of `requests` and `stored_state`.")
 GAUGE(castellan_fetch_session_cache_bytes, "", "",
     "Memory of the fetch sessions.")
 

@@ -51,7 +51,7 @@ class HeartbeatHandler {
         context_.balancer->on_heartbeat(context_.image, broker_, request_.unknown_tagged_fields);
     heartbeats_.touch_session(broker_.id, broker_.epoch, context_.now.monotonic);
     heartbeats_.has_read(broker_, Offset(request_.current_metadata_offset));
-    context_.handovers->on_heartbeat(broker_.id, request_.unknown_tagged_fields);
+    context_.handovers->on_heartbeat(context_.now.monotonic, broker_.id, request_.unknown_tagged_fields);
     heartbeats_.note_file_settings(broker_, wire::decode_file_settings(request_.unknown_tagged_fields));
     if (context_.changes->has_downgrade() || context_.changes->has_change_of(broker_.id))
       return {.reply = Reply::of(response_)};

@@ -186,9 +186,11 @@ std::optional<int16_t> strict_mutations_from(wire::ApiKey api) {
   }
 }
 
-// AlterPartition can complete a reassignment.
-bool plans_leaders(wire::ApiKey api) {
-  return api == wire::ApiKey::ELECT_LEADERS || api == wire::ApiKey::ALTER_PARTITION_REASSIGNMENTS || api == wire::ApiKey::ALTER_PARTITION;
+// AlterPartition can complete a reassignment. It waits less, because the leader's other changes of ISRs wait behind it.
+Duration patience_for_handovers(wire::ApiKey api) {
+  if (api == wire::ApiKey::ALTER_PARTITION) return wire::handover_notice_lifetime;
+  const bool plans_leaders = api == wire::ApiKey::ELECT_LEADERS || api == wire::ApiKey::ALTER_PARTITION_REASSIGNMENTS;
+  return plans_leaders ? wire::max_handover_time + wire::max_handover_wait : Duration{};
 }
 
 }  // namespace
@@ -251,7 +253,7 @@ ControllerResult Controller::handle(const Request& request, const Context& conte
     charged.mutations = &mutations;
   }
   ControllerResult result = explained(api->handle(charged, heartbeats_, request), context.now.monotonic);
-  if (plans_leaders(request.api) && context.postponed_for < wire::handover_notice_lifetime && !handovers_.may_commit(context, result.records))
+  if (context.postponed_for < patience_for_handovers(request.api) && !handovers_.may_commit(context, result.records))
     return {.is_postponed = true};
   if (const auto fits = encode_records(result); !fits) {
     return {.reply = error_reply(request, fits.error()), .notes = {fits.error().message}};

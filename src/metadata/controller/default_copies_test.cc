@@ -9,6 +9,7 @@
 #include "metadata/controller/features.h"
 #include "metadata/controller/test_cluster.h"
 #include "protocol/wire/messages/alter_configs_request.h"
+#include "protocol/wire/messages/alter_partition_reassignments_request.h"
 #include "protocol/wire/messages/incremental_alter_configs_request.h"
 
 namespace castellan::controller {
@@ -111,6 +112,16 @@ TEST(DefaultCopies, the_file_of_a_broker_replaces_only_a_value_that_nobody_chose
   Cluster chosen(3, {{"min.insync.replicas", "1"}});
   chosen.report(1, {.min_isr = 2});
   EXPECT_EQ(chosen.chosen(), 1);
+}
+
+TEST(DefaultCopies, a_new_target_of_a_reassignment_does_not_raise_the_minimum) {
+  Cluster cluster(4);
+  cluster.create_assigned("t", {{1, 2}});
+  for (const int32_t target : {3, 4}) {
+    cluster.begin(wire::AlterPartitionReassignmentsRequest{
+        .timeout_ms = 1000, .topics = {{.name = "t", .partitions = {{.replicas = Ids{1, target}}}}}});
+  }
+  EXPECT_EQ(ids(cluster.partition("t").replicas()), (Ids{1, 4, 2}));
 }
 
 }  // namespace default_copies_test

@@ -26,14 +26,20 @@ bool Handovers::is_ready(const Context& context, NodeId leader) {
     return true;
   const MonotonicTime now = context.now.monotonic;
   Notice& notice = notices_.try_emplace(leader, Notice{.issued = now}).first->second;
-  if (now >= notice.issued + wire::handover_notice_lifetime) notice = {.issued = now};
+  // A broker epoch is the offset of its registration. A new process does not follow the notices before it.
+  const bool is_for_earlier_process = notice.offset && notice.offset->value < broker->epoch.value;
+  if (is_for_earlier_process || now >= notice.issued + wire::handover_notice_lifetime) notice = {.issued = now};
   return notice.is_confirmed || now >= notice.issued + wire::max_handover_wait;
 }
 
-void Handovers::on_heartbeat(NodeId broker, std::span<const wire::RawTaggedField> fields) {
-  const auto notice = notices_.find(broker);
-  if (notice != notices_.end() && notice->second.offset)
-    notice->second.is_confirmed |= wire::decode_handover<int64_t>(fields) == notice->second.offset->value;
+void Handovers::on_heartbeat(MonotonicTime now, NodeId broker, std::span<const wire::RawTaggedField> fields) {
+  const auto found = notices_.find(broker);
+  const auto confirmed = wire::decode_handover<int64_t>(fields);
+  if (found == notices_.end() || !confirmed) return;
+  Notice& notice = found->second;
+  if (!notice.offset || notice.is_confirmed || now >= notice.issued + wire::max_handover_wait) return;
+  notice.issued = now;
+  notice.is_confirmed = *confirmed == notice.offset->value;
 }
 
 bool Handovers::has_due_notices() const {

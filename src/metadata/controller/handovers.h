@@ -22,7 +22,8 @@ class Handovers {
   bool may_commit(const Context& context, const MetadataRecords& records);
   // Returns whether this leader is ready, or cannot become so. Otherwise it gets a notice.
   bool is_ready(const Context& context, NodeId leader);
-  void on_heartbeat(NodeId broker, std::span<const wire::RawTaggedField> fields);
+  // A leader that is still preparing says so in frequent heartbeats, and each of them extends the wait.
+  void on_heartbeat(MonotonicTime now, NodeId broker, std::span<const wire::RawTaggedField> fields);
 
   bool has_due_notices() const;
   // The caller appends the result.
@@ -31,7 +32,7 @@ class Handovers {
  private:
   struct Notice {
     std::optional<Offset> offset;  // nothing until it is appended
-    MonotonicTime issued;
+    MonotonicTime issued;          // or last heard of, until it is confirmed
     bool is_confirmed = false;
   };
 

@@ -88,5 +88,26 @@ TEST_F(PlannedChange, the_periodic_election_waits_too) {
   EXPECT_EQ(leader(), 1);
 }
 
+TEST_F(PlannedChange, an_election_waits_for_as_long_as_the_leader_is_preparing) {
+  ASSERT_FALSE(is_decided(election()));
+  for (int turn = 0; turn < 10; ++turn) {
+    cluster_.advance(milliseconds(500));
+    cluster_.heartbeat(cluster_.heartbeat_of(1));
+    confirm(-1);
+    ASSERT_FALSE(is_decided(election()));
+  }
+  confirm(notice());
+  EXPECT_TRUE(is_decided(election()));
+}
+
+TEST_F(PlannedChange, a_confirmation_of_the_previous_process_does_not_count) {
+  ASSERT_FALSE(is_decided(election()));
+  const int64_t first = notice();
+  confirm(first);
+  cluster_.image.cluster.brokers.mutate(NodeId{2})->epoch = BrokerEpoch{first + 1};
+  EXPECT_FALSE(is_decided(election()));
+  EXPECT_GT(notice(), first);
+}
+
 }  // namespace handovers_test
 }  // namespace castellan::controller

@@ -66,8 +66,10 @@ PartitionState start_of_reassignment(const Context& context, const image::Topic&
   std::erase_if(start.replicas,
                 [&](NodeId id) { return image::contains(now.adding, id) && !image::contains(now.isr, id) && !image::contains(now.elr, id); });
   const image::Configs& configs = context.image.configs;
-  const int64_t by_default = min_isr_for(config::chosen_min_isr(configs.of_topic(topic.name), configs.of_cluster()), now.replicas.size());
-  return std::ssize(start.replicas) < std::max(by_default, effective_integer(context, topic.name, "min.insync.replicas")) ? start : now;
+  const auto chosen = config::chosen_min_isr(configs.of_topic(topic.name), configs.of_cluster());
+  const int64_t with_them = min_isr_for(chosen, now.replicas.size());
+  if (with_them > min_isr_for(chosen, start.replicas.size())) return start;
+  return std::ssize(start.replicas) < std::max(with_them, effective_integer(context, topic.name, "min.insync.replicas")) ? start : now;
 }
 
 Changed reassign(const Context& context, const image::Topic& topic, const PartitionKey& key, const PartitionState& now, const std::vector<int32_t>& replicas,

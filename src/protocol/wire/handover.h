@@ -21,9 +21,11 @@ namespace castellan::wire {
 // BrokerHeartbeat it has the int64 offset of the last such record that the broker confirms.
 inline constexpr uint32_t handover_tag = 17244;
 
-// Nothing waits longer for a follower: neither a Produce request, nor a shutdown, nor the controller.
+// Nothing waits longer without progress: neither a Produce request, nor a shutdown, nor the controller.
 inline constexpr std::chrono::seconds max_handover_wait{1};
-// The controller relies on a notice for this time.
+// A handover ends after this time, although a follower is still copying.
+inline constexpr std::chrono::seconds max_handover_time{20};
+// The controller relies on a confirmation for this time.
 inline constexpr std::chrono::seconds handover_notice_lifetime{3};
 // The leader follows it for longer, because it learns of the change later.
 inline constexpr std::chrono::seconds handover_expectation{5};

@@ -58,7 +58,8 @@ struct Reader::State {
   // It runs on the loop while any segment is in use. It also lets downloads go on whose room is no longer protected.
   void sweep() {
     const MonotonicTime now = context.now();
-    const Duration idle_time = metadata.memory_bytes() > max_metadata_bytes ? short_idle_time : segment_idle_time;
+    const uint64_t max_bytes = std::min(max_metadata_bytes, context.around.settings.memory_bytes / 4);
+    const Duration idle_time = metadata.memory_bytes() > max_bytes ? short_idle_time : segment_idle_time;
     for (auto at = used_at.begin(); at != used_at.end();) {
       const auto [segment, time] = *at++;
       if (now - time >= idle_time) forget(segment);

@@ -38,6 +38,8 @@ struct Settings {
   std::string cache_directory;  // If it is empty, the reader's own applies.
   uint64_t cache_bytes = 512 << 20;
   uint64_t read_ahead_bytes = 64 << 20;
+  // The node's share for reads. Downloads, idle streams, manifests and the cache's tables get a quarter each.
+  uint64_t memory_bytes = UINT64_MAX;
 
   // A download asks for about this much at once, and one checksum covers it. No property changes it.
   uint32_t block_bytes = 2 << 20;

@@ -18,10 +18,11 @@ bool PartitionState::is_outdated(NodeId replica, int64_t broker_epoch) const {
 
 bool PartitionState::can_join(NodeId replica) const {
   if (pending_ || in_isr(replica) || !is_eligible(replica)) return false;
-  // Its join may end the reassignment, which deletes this log. Below min.insync.replicas the high watermark stands
-  // still, and any number of records with acks=1 can lie above it.
+  // Below min.insync.replicas the high watermark stands still, and any number of records with acks=1 can lie above it.
+  // A member of the ISR may be elected. The join of a new replica may also end the reassignment, which deletes this
+  // log.
   const bool is_added = std::ranges::find(metadata_.replicas, replica, &ReplicaInfo::id)->is_added;
-  if (is_added && !followers_.at(replica).has_reached_end) return false;
+  if ((is_added || check_append() != ErrorCode::NONE) && !followers_.at(replica).has_reached_end) return false;
   return followers_.at(replica).log_end >= std::max(high_watermark_, leader_epoch_start_) ||
          planted(Fault::isr_joined_behind);
 }

@@ -65,6 +65,17 @@ TEST(PartitionState, a_replica_that_is_being_added_joins_only_near_the_log_end) 
   EXPECT_EQ(ids(leader.fetch(third, 100).alter), (std::vector{1, 3}));
 }
 
+TEST(PartitionState, below_the_minimum_isr_a_follower_joins_only_at_the_log_end) {
+  Leader leader({self});
+  PartitionMetadata strict = metadata(self, 5, 9, {self});
+  strict.min_insync_replicas = 2;
+  leader.state.apply(leader.now, strict);
+  leader.state.on_log_end(leader.now, 100);
+  EXPECT_FALSE(leader.fetch(second, 10).alter);
+  EXPECT_FALSE(leader.fetch(second, 99).alter);
+  EXPECT_EQ(ids(leader.fetch(second, 100).alter), (std::vector{1, 2}));
+}
+
 // The only replica gets two more, and min.insync.replicas is 2.
 PartitionMetadata growing(int32_t partition_epoch, std::vector<NodeId> isr) {
   PartitionMetadata result = metadata(self, 5, partition_epoch, std::move(isr));

@@ -21,6 +21,7 @@
 
 #include "broker/broker.h"
 #include "broker/quotas.h"
+#include "broker/state_limit.h"
 #include "server/node/observability/event_loop_metrics.h"
 #include "server/node/observability/raft_channel_metrics.h"
 #include "server/node/retention_reserves.h"
@@ -171,6 +172,7 @@ class Server : public io::Loop {
   std::vector<std::unique_ptr<net::Listener>> controller_listeners_;
   std::shared_ptr<net::ListenerGroup> broker_listener_group_, controller_listener_group_;
   std::shared_ptr<MemoryPool> request_memory_;  // of all listeners
+  std::unique_ptr<broker::StateLimit> state_limit_;
   std::map<std::string, uint16_t> bound_ports_;                 // by name; a host with two addresses has two listeners of one name
   std::vector<config::Listener> broker_endpoints_;              // that the broker registers
   std::unique_ptr<DynamicListeners> dynamic_listeners_;         // changes broker_listeners_, on their reactor

@@ -13,6 +13,7 @@
 #include "server/node/listeners/client_limits.h"
 #include "server/node/listeners/host_names.h"
 #include "server/node/server.h"
+#include "server/node/threads/state_meter.h"
 #include "server/node/threads/usable_memory.h"
 #include "system/net/listener_group.h"
 
@@ -90,7 +91,14 @@ Result<void> Server::bind_listeners() {
   controller_listener_group_ = std::make_shared<net::ListenerGroup>(request_bytes);
   const MemoryLimits memory = memory_limits(*config_, usable_memory());
   request_memory_ = std::make_shared<MemoryPool>(memory.all_requests, memory.one_request, memory.cluster_requests);
-  metrics_.on_read([pool = request_memory_](metrics::Readings& to) {
+  const auto meter = std::make_shared<StateMeter>(*clock_, request_memory_, memory.stored_state);
+  state_limit_ = std::make_unique<broker::StateLimit>(memory.stored_state, [meter] { return meter->bytes(); });
+  metrics_.on_read([pool = request_memory_, meter, memory](metrics::Readings& to) {
+    to.gauge(metric::castellan_stored_state_memory_bytes, static_cast<double>(meter->bytes()));
+    for (const auto& [use, bytes] : {std::pair("process", memory.usable),
+                                     {"requests", memory.all_requests},
+                                     {"stored_state", memory.stored_state}})
+      to.gauge(metric::castellan_memory_limit_bytes, static_cast<double>(bytes), {{"use", use}});
     to.gauge(metric::castellan_request_memory_bytes, static_cast<double>(pool->used()));
   });
   for (const auto& listener : config_->broker_listeners)

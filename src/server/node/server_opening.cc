@@ -163,7 +163,7 @@ Result<void> Server::open() {
   security_->check_own_rights(logged);
   controller_sink_.sink =
       std::make_unique<ControllerListener>(*metadata_, quorum_reactor_, worker_thread_.mailbox(), *clock_,
-                                           controller_quotas_, config_, directories_.cluster_id);
+                                           controller_quotas_, *state_limit_, config_, directories_.cluster_id);
   if (config_->is_broker) TRY_VOID(open_broker());
   export_turns();
   if (!observability_->address().empty() && page_access(*config_) != PageAccess::off) {
@@ -228,6 +228,8 @@ Result<void> Server::open_broker() {
   const MemoryLimits memory = memory_limits(*config_, usable_memory());
   options.fetch_session_bytes = memory.fetch_sessions;
   options.cleaner_bytes = memory.cleaner;
+  options.state_limit = state_limit_.get();
+  if (remote_storage_) remote_storage_->objects.memory_bytes = memory.remote_reads;
   if (remote_storage_) remote_storage_->on_deletion_due = std::bind_front(&RetentionReserves::set_deletion_due, &retention_reserves_);
   options.cluster_id = directories_.cluster_id;
   options.incarnation = IncarnationId{prng.uuid()};

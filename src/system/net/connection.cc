@@ -252,6 +252,7 @@ void Connection::close(const std::string& reason) {
   claim_.stop_waiting();
   release_memory();
   state_ = State::closed;
+  is_closed = true;
   mute_timer_.reset();
   report_close(reason);
   auto self = shared_from_this();  // the list may hold the last pointer

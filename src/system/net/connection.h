@@ -72,6 +72,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   MonotonicTime now() const { return listener_->now(); }
 
   std::shared_ptr<void> handler_state;
+  std::atomic<bool> is_closed = false;  // for any thread
 
  private:
   friend struct Listener::Core;

@@ -51,7 +51,7 @@ ListenerMetrics::ListenerMetrics(metrics::Registry& registry, const std::string&
       registry_(registry),
       listener_(listener) {
   // A series that starts at zero lets an alert see its first increase.
-  for (const char* limit : {"request_memory", "total_memory", "array_length", "tagged_fields", "admin_elements", "session_memory", "stalled_client"})
+  for (const char* limit : {"request_memory", "total_memory", "array_length", "tagged_fields", "admin_elements", "session_memory", "stalled_client", "stored_state"})
     registry.counter(metric::castellan_request_limit_exceeded_total, {{"limit", limit}});
 }
 

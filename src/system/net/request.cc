@@ -55,6 +55,8 @@ void Request::release(bool keeps_frame) {
 
 std::shared_ptr<void>& Request::handler_state() { return connection_->handler_state; }
 
+bool Request::is_connection_closed() const { return connection_->is_closed; }
+
 const ConnectionInfo& Request::info() const { return connection_->info(); }
 
 std::function<void()> Request::closer() const {

@@ -90,6 +90,8 @@ class Request {
   void release(bool keeps_frame);
   // Returns a place for what the handlers keep of this connection. Only a request that is not released may use it.
   std::shared_ptr<void>& handler_state();
+  // Returns true if no response can reach the client any more. Any thread, until the response.
+  bool is_connection_closed() const;
 
   // Exactly one of these, once. `response` is a whole frame, its size first (wire::encode_response).
   void respond(wire::OutputChain response);

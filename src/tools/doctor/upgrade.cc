@@ -54,6 +54,17 @@ void note_replication_factor(const Subject& subject, Report& report) {
                           "node's file names a number",
                           factor),
               "Plan the disk space for that, or set default.replication.factor");
+  std::vector<std::string> stopped;
+  const image::Cluster& cluster = subject.stored.image.cluster;
+  for (const auto& [id, broker] : cluster.brokers) {
+    if (broker.fenced && id != subject.config.node_id) stopped.push_back(std::to_string(id.value));
+  }
+  if (std::cmp_greater_equal(cluster.brokers.size() - stopped.size(), factor)) return;
+  report.warning(upgrade_check,
+                 fmt::format("After the upgrade, new topics also get replicas on these stopped brokers, and can refuse "
+                             "acks=all without them: {}",
+                             some_of(stopped)),
+                 "Before the upgrade, start them, or run kafka-cluster.sh unregister for each that is gone for good");
 }
 
 void note_closed_directories(const Subject& subject, Report& report) {

@@ -198,7 +198,9 @@ class LogComparison(unittest.TestCase):
         for _ in range(3):
             self.write(b"abandoned", acks=-1)
         second.stop()
-        self.cluster.ask(lambda c: c.delete_records("t", 0, 4) == (0, 4))
+        with first.connect() as connection:  # The request times out, because the second broker is eligible.
+            wait_until(lambda: connection.delete_records("t", 0, 4, timeout_ms=100)[0] == 7, 30, first.log_tail)
+            self.assertEqual(connection.list_offset("t", 0, -2), (0, 4))
         first.stop()
         third.start()
         self.force_election(third)

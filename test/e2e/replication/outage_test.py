@@ -110,7 +110,10 @@ class MissingFolders(unittest.TestCase):
         self.assertIn("kafka-leader-election.sh --election-type unclean", node.log_text())
         self.assertEqual(list(node.data.glob("t-*")), [])
         OFFLINE.run("--all-topic-partitions", {"HOST:PORT": node.bootstrap})
-        self.assertEqual([node.produce("t", partition, batch) for partition in (0, 1)], [0, 0])
+        for partition in (0, 1):  # The leader may change once more, and the retry is then stored twice.
+            node.produce("t", partition, wire.record_batch([(None, b"new")]))
+            with node.connect() as connection:
+                self.assertEqual(connection.read_all("t", partition)[0], (0, None, b"new"))
 
 
 if __name__ == "__main__":

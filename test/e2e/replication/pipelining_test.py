@@ -4,6 +4,8 @@
 
 import contextlib
 import itertools
+import socket
+import struct
 import sys
 import unittest
 from pathlib import Path
@@ -96,6 +98,17 @@ class Overlap(PipeliningCase):
             self.assert_appends_only(leader, 1)
         self.assert_acknowledged(client, sent)
         self.assert_stored(leader, 100)
+
+    def test_the_waiting_batches_of_a_broken_connection_are_not_appended(self) -> None:
+        self.start_cluster()
+        leader = self.cluster.node(1)
+        with self.paused_follower(leader), leader.connect() as client:
+            send_records(client, range(50), has_id=False)
+            self.assert_appends_only(leader, 1)
+            client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        # Each of these takes a round of replication, as each of the waiting batches would.
+        offsets = [leader.produce("t", 0, wire.record_batch([(None, b"later")])) for _ in range(20)]
+        self.assertLessEqual(offsets[-1], 21)
 
     def test_nothing_overlaps_with_a_depth_of_1(self) -> None:
         self.start_cluster({"castellan.connection.pipeline.depth": "1"})

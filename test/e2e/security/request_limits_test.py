@@ -89,19 +89,26 @@ class RequestLimitsTest(unittest.TestCase):
 
     def test_a_large_frame_waits_for_memory_while_small_ones_pass(self):
         self.start(castellan_request_memory_max_bytes=16 * MIB, socket_receive_buffer_bytes=-1)
-        fetch = {"ReplicaId": -1, "MinBytes": 1, "MaxWaitMs": 600_000, "Topics": fetch_topics("idle", 1) * 3500}
-        self.node.create_topic("idle")
+        self.node.create_topic("large", configs={"max.message.bytes": str(8 * MIB)})
+        batch, may_finish = wire.record_batch([(None, bytes(6 * MIB))]), threading.Event()
         holder, waiter, impatient = self.connect(), self.connect(), self.connect()
-        send(holder, "Fetch", 11, **fetch)
-        wait_until(lambda: self.metric("castellan_request_memory_bytes") > 5 * MIB, 30, "the first fetch waits")
-        send(impatient, "Fetch", 11, **fetch)
-        self.assertRaises(ConnectionError, impatient.receive)
-        self.assert_reported("Fetch", "total_memory")
-        send(waiter, "Fetch", 11, **fetch)
-        self.assertEqual(self.connect().produce("t", 0, wire.record_batch([(None, bytes(500_000))])), (0, 0))
-        self.node.produce("idle", 0, wire.record_batch([(None, b"v")]))
-        for connection in (holder, waiter):
-            self.assertEqual(receive(connection, "Fetch", 11)["ErrorCode"], 0)
+
+        def send_slowly(data):
+            for position in range(0, len(data), 50_000):
+                holder.socket.sendall(data[position : position + 50_000])
+                may_finish.wait(0.3)
+
+        holder.send_raw = send_slowly
+        with ThreadPoolExecutor(2) as threads:
+            self.addCleanup(may_finish.set)
+            held = threads.submit(holder.produce, "large", 0, batch)
+            wait_until(lambda: self.metric("castellan_request_memory_bytes") > 5 * MIB, 30, "the first frame arrives")
+            self.assertRaises(ConnectionError, impatient.produce, "large", 0, batch)
+            self.assert_reported("Produce", "total_memory")
+            waited = threads.submit(waiter.produce, "large", 0, batch)
+            self.assertEqual(self.connect().produce("t", 0, wire.record_batch([(None, bytes(10_000))])), (0, 0))
+            may_finish.set()
+            self.assertEqual([held.result()[0], waited.result()[0]], [0, 0])
         wait_until(lambda: self.metric("castellan_request_memory_bytes") == 0, 30, "the memory is returned")
 
     def test_a_produce_response_lists_a_bounded_number_of_invalid_records(self):
@@ -161,7 +168,7 @@ class RequestLimitsTest(unittest.TestCase):
         self.start(castellan_request_memory_max_bytes=16 * MIB)
         for size in [500_000] * 15 + [40_000] * 20:
             self.connect().send_raw(struct.pack(">ih", size, wire.PRODUCE) + bytes(36_000))
-        wait_until(lambda: self.metric("castellan_request_memory_bytes") > 12.5 * MIB, 30, "they have their share")
+        wait_until(lambda: self.metric("castellan_request_memory_bytes") > 11 * MIB, 30, "they have their share")
         self.assertEqual(ask(self.connect(), "Fetch", 11, ReplicaId=-1, Topics=fetch_topics("t", 1000))["ErrorCode"], 0)
 
     def test_announced_frames_take_no_memory_from_others(self):

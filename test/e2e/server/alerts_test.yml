@@ -131,6 +131,14 @@ tests:
       - {series: 'castellan_remote_missing_offsets{instance="bad"}', values: 9x70}
       - {series: 'kafka_server_replicamanager_produceridcount{instance="good"}', values: 9x60 600000x9}
       - {series: 'kafka_server_replicamanager_produceridcount{instance="bad"}', values: 0+20000x70}
+      - {series: 'castellan_stored_state_memory_bytes{instance="good"}', values: 10x67 90x2}
+      - {series: 'castellan_stored_state_memory_bytes{instance="bad"}', values: 90x70}
+      - {series: 'castellan_memory_limit_bytes{instance="good",use="stored_state"}', values: 100x70}
+      - {series: 'castellan_memory_limit_bytes{instance="bad",use="stored_state"}', values: 100x70}
+      - {series: 'process_resident_memory_bytes{instance="resident"}', values: 95x70}
+      - {series: 'castellan_memory_limit_bytes{instance="resident",use="process"}', values: 100x70}
+      - {series: 'castellan_request_limit_exceeded_total{instance="good",limit="total_memory"}', values: 0x50 1x19}
+      - {series: 'castellan_request_limit_exceeded_total{instance="bad",limit="total_memory"}', values: 0x65 1x4}
       - {series: 'castellan_metrics_omitted_series{instance="good"}', values: 0x70}
       - {series: 'castellan_metrics_omitted_series{instance="bad"}', values: 9x70}
       - {series: 'castellan_event_loop_busy_seconds_total{instance="good"}', values: 0+30x70}
@@ -156,6 +164,9 @@ tests:
           - {labels: '{alertname="CastellanRemoteCopyLost",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanRemoteOffsetsMissing",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanManyProducerIds",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanMemoryFilling",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanMemoryFilling",instance="resident"}', value: 1}
+          - {labels: '{alertname="CastellanRequestMemoryFull",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanSeriesOmitted",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanEventLoopSaturated",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanMetadataApplyErrors",instance="bad"}', value: 1}

@@ -42,7 +42,7 @@ class Upgrade(DoctorCase):
             "a producer without idempotence",
         ):
             self.assertIn(words, steps)
-        self.assertNotIn("warning", steps)
+        self.assertNotIn("restarts", steps)
 
     def test_a_chosen_number_of_copies_stays(self):
         self.broker.properties |= {"min.insync.replicas": "1", "default.replication.factor": "1"}
@@ -51,6 +51,9 @@ class Upgrade(DoctorCase):
     def test_a_minimum_that_was_ignored_can_stop_writes(self):
         self.broker.properties["min.insync.replicas"] = "3"
         self.assertRegex(self.steps(), "warning: .* refuse acks=all while one of their brokers restarts: t")
+
+    def test_stopped_brokers_would_get_replicas_of_new_topics(self):
+        self.assertRegex(self.steps(), "warning: .* on these stopped brokers")
 
     def test_an_upgraded_broker_has_no_steps(self):
         self.cluster.start()

@@ -2,10 +2,12 @@
 # Castellan authors
 """The alerts for failures of one broker, its disks and its clients, each on a real node that is broken on purpose."""
 
+import functools
 import itertools
 import re
 import resource
 import shutil
+import struct
 import subprocess
 import time
 import unittest
@@ -15,6 +17,7 @@ from unittest import mock
 from lib import secure, transactions, wire
 from lib.alert_case import RULES, AlertCase
 from lib.loop_disk import LoopDisk
+from lib.messages import ask
 from lib.node import Node, wait_until
 from lib.page_stage import commit
 from lib.sealed_segments import append, flip_byte, segment
@@ -177,6 +180,24 @@ class BrokenNode(AlertCase):
             for producer_id in range(501):
                 client.produce("t", 0, wire.record_batch([(None, b"value")], producer_id, 0, 0))
         self.assert_fires("ManyProducerIds")
+
+    def test_stalled_producers_fill_the_memory_for_requests(self):
+        self.start({"castellan.request.memory.max.bytes": str(16 << 20)})
+        for _ in range(20):
+            self.enterContext(self.node.connect()).send_raw(struct.pack(">ih", 900_000, wire.PRODUCE) + bytes(40_000))
+        self.assert_fires("RequestMemoryFull")
+
+    def test_committed_offsets_fill_the_memory_of_a_small_node(self):
+        self.node.properties["castellan.reactors"] = "1"
+        self.node.start = functools.partial(self.node.start, prefix=("prlimit", f"--data={256 << 20}"))
+        self.start()
+        self.node.create_topic("t", 100)
+        commit([self.node], "first", "t", [0])
+        offsets = [{"PartitionIndex": index, "CommittedMetadata": "m" * 4000} for index in range(100)]
+        with self.node.connect() as client:
+            for group in range(250):
+                ask(client, "OffsetCommit", 8, GroupId=str(group), Topics=[{"Name": "t", "Partitions": offsets}])
+        self.assert_fires("MemoryFilling")
 
     def test_a_certificate_expires_within_days(self):
         authority = secure.Authority(self.node.folder)

@@ -15,9 +15,8 @@ namespace {
 constexpr uint64_t most_bytes_left_free = uint64_t{4} << 30;
 constexpr uint64_t files_in_cache = 16;
 // A table of tiny batches is charged at a multiple of its size. All tables together therefore take at most a sixteenth
-// of the capacity, and at most this much memory.
+// of the capacity, and at most the cache's memory.
 constexpr uint64_t least_table_weight = 16;
-constexpr uint64_t max_table_bytes = 64 << 20;
 
 // The cache does not read its files, so it learns of an error from those who do.
 class WatchedFile final : public io::ForwardingFile {
@@ -63,11 +62,11 @@ class FileInMemory final : public io::File {
 
 }  // namespace
 
-CacheFiles::CacheFiles(io::FileSystem& files, std::string directory, uint64_t capacity)
+CacheFiles::CacheFiles(io::FileSystem& files, std::string directory, uint64_t capacity, uint64_t memory_bytes)
     : files_(files),
       directory_(std::move(directory)),
       file_bytes_(capacity / files_in_cache),
-      table_weight_(std::max(least_table_weight, (capacity + max_table_bytes - 1) / max_table_bytes)) {}
+      table_weight_(std::max(least_table_weight, (capacity + memory_bytes - 1) / memory_bytes)) {}
 
 CacheFiles::Place CacheFiles::append(BytesView bytes, uint64_t table_bytes) {
   const std::lock_guard lock(mutex_);

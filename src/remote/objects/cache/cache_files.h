@@ -26,6 +26,9 @@ struct CacheFile {
   bool is_readable() const { return !*has_read_error && file->size(); }
 };
 
+// Bounds the tables of a cache on disk, and the pieces of a cache in memory.
+inline constexpr uint64_t max_cache_memory_bytes = 64 << 20;
+
 class CacheFiles {
  public:
   struct Place {
@@ -35,7 +38,8 @@ class CacheFiles {
   };
 
   // A file takes no more bytes once it has its share of `capacity`, once it is unreadable, or once nobody holds it.
-  CacheFiles(io::FileSystem& files, std::string directory, uint64_t capacity);
+  CacheFiles(io::FileSystem& files, std::string directory, uint64_t capacity,
+             uint64_t memory_bytes = max_cache_memory_bytes);
 
   // `table_bytes` is the memory of the piece's table of batches.
   // If the disk fails or is nearly full, the bytes get a file of their own in memory. The first time logs a warning.

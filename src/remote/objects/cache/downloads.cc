@@ -12,16 +12,25 @@ constexpr uint64_t first_window_blocks = 4;
 constexpr Duration stream_idle_time = std::chrono::seconds(30);
 constexpr Duration reader_idle_time = std::chrono::seconds(10);
 
+uint64_t cache_memory_bytes(const ReadContext& context) {
+  return std::min(max_cache_memory_bytes, context.around.settings.memory_bytes / 4);
+}
+
 }  // namespace
 
 Downloads::Downloads(ReadContext& context, MetadataCache& metadata, const std::string& cache_directory)
     : context_(context),
       metadata_(metadata),
-      files_(std::make_shared<CacheFiles>(context.around.files, cache_directory, context.around.settings.cache_bytes)),
-      pieces_(context.around.settings.cache_bytes, [&context](std::shared_ptr<const CacheFile> file) {
-        context.completions.post(
-            [&context, file = std::move(file)]() mutable { context.around.workers.run([held = std::move(file)] {}); });
-      }) {}
+      files_(std::make_shared<CacheFiles>(context.around.files, cache_directory, context.around.settings.cache_bytes,
+                                          cache_memory_bytes(context))),
+      pieces_(
+          context.around.settings.cache_bytes,
+          [&context](std::shared_ptr<const CacheFile> file) {
+            context.completions.post([&context, file = std::move(file)]() mutable {
+              context.around.workers.run([held = std::move(file)] {});
+            });
+          },
+          cache_memory_bytes(context)) {}
 
 PieceCache::PiecePtr Downloads::cached(const Uuid& segment, int64_t offset) const {
   const auto found = pieces_.holding(segment, offset);

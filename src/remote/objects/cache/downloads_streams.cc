@@ -10,7 +10,6 @@ namespace castellan::objects {
 namespace {
 
 // Blocks are in memory from their request until their scan. Read-ahead leaves room for those that lookups wait for.
-constexpr uint64_t max_read_ahead_in_flight = 64 << 20;
 constexpr uint64_t max_bytes_in_flight = 96 << 20;
 // Idle streams keep the beginning of their next batch, or its block would be downloaded again. They may take half of
 // the cache's capacity in memory, within these bounds.
@@ -31,7 +30,8 @@ void Downloads::request_blocks() {
   std::vector<StreamPtr> active;
   uint64_t reserved = 0;
   uint64_t idle_bytes = 0;
-  const uint64_t max_idle_bytes = std::clamp(pieces_.capacity() / 2, least_idle_bytes, most_idle_bytes);
+  const uint64_t max_idle_bytes = std::min(std::clamp(pieces_.capacity() / 2, least_idle_bytes, most_idle_bytes),
+                                           context_.around.settings.memory_bytes / 4);
   std::erase_if(streams_, [&](const auto& entry) {
     const Stream& stream = *entry.second;
     reserved += stream.reserved_bytes();
@@ -81,7 +81,8 @@ bool Downloads::has_manifest(const StreamPtr& stream) {
 bool Downloads::request_block(const StreamPtr& stream, uint64_t& reserved, bool is_urgent) {
   const ByteRange block = stream->stored->block_at(stream->requested_end);
   const uint64_t needed = reserved + block.length;
-  const uint64_t limit = is_urgent ? max_bytes_in_flight : std::min(max_read_ahead_in_flight, pieces_.capacity() / 2);
+  const uint64_t in_flight = std::min(max_bytes_in_flight, context_.around.settings.memory_bytes / 4);
+  const uint64_t limit = is_urgent ? in_flight : std::min(in_flight / 3 * 2, pieces_.capacity() / 2);
   if (needed > limit && !(is_urgent && reserved == 0)) return false;
   // A block that is larger than the cache is read alone.
   if (!pieces_.make_room(needed, context_.now()) && !(is_urgent && reserved == 0 && pieces_.empty())) return false;

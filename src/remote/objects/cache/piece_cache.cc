@@ -6,13 +6,12 @@
 namespace castellan::objects {
 namespace {
 
-constexpr uint64_t capacity_in_memory = 64 << 20;
 constexpr Duration max_renewal = std::chrono::seconds(30);
 
 }  // namespace
 
 uint64_t PieceCache::capacity() const {
-  return is_in_memory_ ? std::min(configured_capacity_, capacity_in_memory) : configured_capacity_;
+  return is_in_memory_ ? std::min(configured_capacity_, memory_bytes_) : configured_capacity_;
 }
 
 PieceCache::Pieces::const_iterator PieceCache::find(const Uuid& segment, int64_t offset) const {

@@ -23,8 +23,9 @@ class PieceCache {
   using PiecePtr = std::shared_ptr<const Piece>;
 
   // `release` gets each file that has left the cache, because to close a large file takes time.
-  PieceCache(uint64_t capacity, std::function<void(std::shared_ptr<const CacheFile>)> release)
-      : configured_capacity_(capacity), release_(std::move(release)) {}
+  PieceCache(uint64_t capacity, std::function<void(std::shared_ptr<const CacheFile>)> release,
+             uint64_t memory_bytes = max_cache_memory_bytes)
+      : configured_capacity_(capacity), memory_bytes_(memory_bytes), release_(std::move(release)) {}
 
   // It is smaller while the disk takes no pieces.
   uint64_t capacity() const;
@@ -60,6 +61,7 @@ class PieceCache {
   void erase(Pieces::const_iterator piece);
 
   const uint64_t configured_capacity_;
+  const uint64_t memory_bytes_;
   const std::function<void(std::shared_ptr<const CacheFile>)> release_;
   // Invariant: no piece contains another one. So the order of their ends is that of their beginnings too.
   Pieces pieces_;

@@ -88,6 +88,15 @@ void ControllerListener::ask(quorum::MetadataRequest call, Answered done) {
   });
 }
 
+std::optional<Result<Bytes>> ControllerListener::refusal_of(const wire::RequestStart& start,
+                                                            const quorum::MetadataRequest& call) const {
+  if (!state_limit_.is_reached() || node_.view().leader != config_->node_id) return std::nullopt;
+  const auto authorizer = node_.authorizer();
+  const security::Rights rights(authorizer.get(), call.principal, call.client_host);
+  if (!broker::adds_partitions(start, call.body, *node_.image(), rights)) return std::nullopt;
+  return quorum::MetadataNode::error_body(call, state_limit_.refusal("topics and partitions"));
+}
+
 void ControllerListener::open_envelope(net::Request request, const security::Rights& rights) {
   // Who may send one is believed about the principal in it.
   if (const auto allowed = rights.require(security::AclOperation::CLUSTER_ACTION); !allowed) {
@@ -106,6 +115,11 @@ void ControllerListener::open_envelope(net::Request request, const security::Rig
   auto call = std::move(wrapped->request);
   call.listener = request.info().listener;
   call.forwarded = true;
+  if (const auto refusal = refusal_of(wrapped->start, call)) {
+    request.report_limit(broker::StateLimit::label, fmt::format("for {}: {}", config::requester_text(call.principal, call.client_host),
+                                                                state_limit_.refusal("topics and partitions").message));
+    return send(request, answer_envelope(*wrapped, *refusal));
+  }
   auto waiting = std::make_shared<net::Request>(std::move(request));
   node_.handle(std::move(call), [this, waiting = std::move(waiting), wrapped = std::move(*wrapped)](Result<Bytes> answer) mutable {
     reactor_.dispatch([waiting = std::move(waiting), response = answer_envelope(wrapped, answer)] {
@@ -192,6 +206,10 @@ void ControllerListener::dispatch(std::shared_ptr<NetRequest> waiting, const sec
                                .principal = waiting->info().principal,
                                .client_host = waiting->info().remote_host,
                                .client_id = waiting->start().client_id};
+  if (const auto refusal = refusal_of(waiting->start(), call)) {
+    state_limit_.refuse(*waiting, "topics and partitions");
+    return send_body(*waiting, *refusal);
+  }
   Answered done = [waiting = std::move(waiting)](const Result<Bytes>& answer) { send_body(*waiting, answer); };
   if (api == wire::ApiKey::INCREMENTAL_ALTER_CONFIGS) return alter_configs(std::move(call), rights, std::move(done));
   ask(std::move(call), std::move(done));

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "broker/quotas.h"
+#include "broker/state_limit.h"
 #include "system/net/reactor.h"
 #include "system/net/request.h"
 #include "server/node/listeners/heartbeat_connections.h"
@@ -21,13 +22,14 @@ class ControllerListener : public net::RequestSink {
  public:
   // `workers` runs what takes time.
   ControllerListener(quorum::MetadataNode& node, net::Reactor& reactor, quorum::Executor& workers,
-                     const io::Clock& clock, broker::Quotas& quotas, config::ServerConfigPtr config,
+                     const io::Clock& clock, broker::Quotas& quotas, const broker::StateLimit& state_limit, config::ServerConfigPtr config,
                      std::string cluster_id)
       : node_(node),
         reactor_(reactor),
         workers_(workers),
         clock_(clock),
         quotas_(quotas),
+        state_limit_(state_limit),
         config_(config),
         own_(node, std::move(config), std::move(cluster_id)) {}
   void on_request(net::Request request) override;
@@ -43,6 +45,8 @@ class ControllerListener : public net::RequestSink {
   // An election is over in a moment, and Apache Kafka's admin client, once told that nobody leads, asks no second time: its call fails when
   // its whole timeout has passed. So the answer waits for a leader, for that long at most.
   void answer_when_led(std::shared_ptr<NetRequest> request, Duration patience);
+  // Returns the response to a call that would add partitions beyond the limit on stored state.
+  std::optional<Result<Bytes>> refusal_of(const wire::RequestStart& start, const quorum::MetadataRequest& call) const;
   void open_envelope(net::Request request, const security::Rights& rights);
   // Passes the call on; `done` is called on the reactor's thread. That this node is not the active controller is said as the API
   // says it.
@@ -55,6 +59,7 @@ class ControllerListener : public net::RequestSink {
   quorum::Executor& workers_;
   const io::Clock& clock_;
   broker::Quotas& quotas_;
+  const broker::StateLimit& state_limit_;
   config::ServerConfigPtr config_;
   OwnAnswers own_;
   HeartbeatConnections heartbeats_;

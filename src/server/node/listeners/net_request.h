@@ -37,6 +37,7 @@ class NetRequest : public broker::Request {
   void count_work(Duration time) override { request_.count_work(time); }
   void release(Frame frame) override { request_.release(frame == Frame::kept || logs_requests()); }
   std::shared_ptr<void>* connection_state() override { return &request_.handler_state(); }
+  bool is_connection_closed() const override { return request_.is_connection_closed(); }
   void send(wire::OutputChain frame) override {
     if (charge) request_.count_network_time([counted = charge](Duration time) { counted->add_time(time); });
     if (logs_requests()) log_request(request_, &frame);

@@ -47,6 +47,11 @@ TEST(UsableMemory, the_least_limit_of_either_cgroup_version_counts) {
                         {"sys/fs/cgroup/a/memory.max", "4096\n"}},
                        cgroup_memory_limit),
             4096U);
+  EXPECT_EQ(limit_with({{"proc/self/cgroup", "0::/\n"},
+                        {"sys/fs/cgroup/memory.max", "max\n"},
+                        {"sys/fs/cgroup/memory.high", "2048\n"}},
+                       cgroup_memory_limit),
+            2048U);
   EXPECT_EQ(limit_with({{"proc/self/cgroup", "4:memory:/docker/abc\n"},
                         {"sys/fs/cgroup/memory/memory.limit_in_bytes", "8192\n"}},
                        cgroup_memory_limit),

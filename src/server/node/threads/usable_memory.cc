@@ -31,11 +31,17 @@ MemoryLimits memory_limits(const config::ServerConfig& config, size_t usable) {
   const size_t all_requests = std::max(setting_or("castellan.request.memory.max.bytes", usable / 2), all_requests_min);
   const bool is_given = config.values.integer("castellan.request.memory.max.bytes") >= 0;
   const auto frame_max = static_cast<size_t>(config.values.integer("socket.request.max.bytes"));
-  return {.all_requests = all_requests,
+  const size_t cluster_requests = all_requests / 8;
+  // Stored state gets what a smaller pool leaves. A larger pool is the operator's choice, and takes nothing from it.
+  const size_t taken = std::min(all_requests + cluster_requests, usable / 16 * 9);
+  return {.usable = usable,
+          .all_requests = all_requests,
           .one_request = is_given ? all_requests : std::max(one_request_max, 2 * frame_max),
-          .cluster_requests = all_requests / 8,
+          .cluster_requests = cluster_requests,
+          .stored_state = usable / 16 * 15 - taken,
           .fetch_sessions = setting_or("castellan.fetch.session.cache.max.bytes", usable / 8),
-          .cleaner = usable / 16};
+          .cleaner = usable / 16,
+          .remote_reads = usable / 8};
 }
 
 }  // namespace castellan::node
