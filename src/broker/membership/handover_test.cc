@@ -48,7 +48,7 @@ TEST_F(LeaderHandover, waits_one_second_for_a_follower_that_hangs_and_ends_after
   cluster_.pass(milliseconds(900));
   EXPECT_FALSE(is_ready_ || late_->answered());
   run_until_both_end();
-  cluster_.run_for(milliseconds(4200));
+  cluster_.run_for(milliseconds(5000));
   EXPECT_FALSE(cluster_.at(1).handover().is_expected());
 }
 

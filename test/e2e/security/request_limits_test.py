@@ -89,7 +89,7 @@ class RequestLimitsTest(unittest.TestCase):
 
     def test_a_large_frame_waits_for_memory_while_small_ones_pass(self):
         self.start(castellan_request_memory_max_bytes=16 * MIB, socket_receive_buffer_bytes=-1)
-        self.node.create_topic("large", configs={"max.message.bytes": str(8 * MIB)})
+        self.node.create_topic("large", max_message_bytes=str(8 * MIB))
         batch, may_finish = wire.record_batch([(None, bytes(6 * MIB))]), threading.Event()
         holder, waiter, impatient = self.connect(), self.connect(), self.connect()
 

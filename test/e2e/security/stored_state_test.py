@@ -44,7 +44,7 @@ class StoredState(unittest.TestCase):
         self.assertEqual(self.client.create_topic("new"), POLICY_VIOLATION)
         more = ask(self.client, "CreatePartitions", 1, Topics=[{"Name": "t", "Count": 101, "Assignments": None}])
         self.assertIn("refuses new topics and partitions", more["Results"][0]["ErrorMessage"])
-        with self.node.connect_controller() as controller:
+        with wire.Connection(self.node.controller_port) as controller:
             self.assertEqual(controller.create_topic("new"), POLICY_VIOLATION)
         self.client.metadata(["on-demand"])
         self.assertRaisesRegex(ValueError, f"error {POLICY_VIOLATION}", self.client.init_producer_id)

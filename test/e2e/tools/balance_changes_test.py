@@ -112,6 +112,7 @@ class MissingReplica(ChangingCase):
 
     def test_a_stop_is_not_safe_if_the_next_leader_is_unconfirmed(self):
         self.create([14, 13, 12])
+        self.assertEqual(self.admin.set_configs(2, "u", {"min.insync.replicas": "1"}), 0)
         (self.brokers[13].data / "meta.properties").unlink()
         self.balance("can-stop --brokers 14", 2, "u-0: The partition needs its replica on broker 13")
         self.balance("can-stop --brokers 13")

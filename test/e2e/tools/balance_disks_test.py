@@ -86,6 +86,7 @@ class SmallDisks(BalanceCase):
 
     def test_a_stop_is_not_safe_if_the_next_leader_has_a_full_disk(self):
         self.create([14, 13, 12], 1)
+        self.assertEqual(self.admin.set_configs(2, "big", {"min.insync.replicas": "1"}), 0)
         self.leave_free(2)
         self.balance("can-stop --brokers 12")
         self.balance("can-stop --brokers 14", 2, "big-0: The partition needs its replica on broker 13")

@@ -271,7 +271,7 @@ class Broken(WithPeers):
         self.assert_finds(node, "warning shadowed-setting", "listener.name.plaintxt.max.connections", "no listener")
 
     def test_the_cluster_keeps_the_min_isr_that_it_was_formed_with(self):
-        node = self.node().start()
+        node = self.node({"min.insync.replicas": "1"}).start()
         self.joining(node).start()
         node.properties["min.insync.replicas"] = "2"
         self.assert_finds(node, "warning shadowed-setting", "dynamic default is 1", "min.insync.replicas=2")

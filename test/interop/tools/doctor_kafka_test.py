@@ -19,8 +19,9 @@ class BesideApacheKafka(DoctorCase):
         node = self.enterContext(Node("kafka", settings))
         node.create_topic("orders")
         controller = f"127.0.0.1:{node.controller_port}"
+        expected = ["ignored-setting", "upgrade"]
         for target in (node, ["--bootstrap-server", node.bootstrap], ["--bootstrap-controller", controller]):
-            findings = self.assert_finds(target, "warning ignored-plugin", "CSVMetrics", also=["ignored-setting"])
+            findings = self.assert_finds(target, "warning ignored-plugin", "CSVMetrics", also=expected)
             self.assertIn("num.io.threads", findings[1]["problem"])
 
         broker = self.enterContext(Broker("castellan", 7))

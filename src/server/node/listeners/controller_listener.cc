@@ -6,6 +6,7 @@
 #include "common/base/upper_case.h"
 #include "broker/observability/loggers.h"
 #include "broker/request.h"
+#include "common/config/log_word.h"
 #include "server/forwarding/envelope.h"
 #include "metadata/raft/rpc.h"
 #include "metadata/authorizer/authorizer.h"
