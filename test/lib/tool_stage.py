@@ -20,6 +20,7 @@ from lib.twins import Twin
 SCRIPTS = {main: script for script, main in kafka_tools.MAIN_CLASSES.items()}
 PROPERTIES = {
     **LONG_SESSIONS,
+    "min.insync.replicas": "1",  # The defaults differ for three replicas.
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "transaction.partition.verification.enable": "false",
     "super.users": "User:ANONYMOUS",
