@@ -52,10 +52,11 @@ void record_seed(const PlantedFault& fault, uint64_t seed, std::string_view chec
 
 bool of_journal(Fault fault) { return fault >= Fault::journal_not_awaited && fault <= Fault::move_compares_recovery_points; }
 
-// The explorer has the faults of leadership, and broker/replica_tests/planted_journal_faults_test.cc the other four.
+// The explorer has the faults of leadership, broker/replica_tests/planted_journal_faults_test.cc four of the journal,
+// and broker/produce/pipelined_produce_test.cc the last one.
 bool has_seed(const PlantedFault& planted) {
   using enum Fault;
-  constexpr Fault others[] = {journal_cut_omitted, journal_entry_before_flush, journal_replay_ignores_epoch, move_compares_recovery_points};
+  constexpr Fault others[] = {journal_cut_omitted, journal_entry_before_flush, journal_replay_ignores_epoch, move_compares_recovery_points, refused_request_released};
   return !planted.of_leadership() && !std::ranges::contains(others, planted.fault);
 }
 
@@ -92,7 +93,6 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::join_protocol_unchecked: return plan.classic_members >= 3;
     case Fault::refused_batch_overtaken: return plan.pipelining && plan.has(full_disk);
     case Fault::other_api_joins_pipeline: return plan.pipelining;
-    case Fault::refused_request_released: return plan.joins_partitions && plan.has(full_disk);
     case Fault::batch_follows_lost_batch:
     case Fault::failure_ends_request_early: return plan.joins_partitions && plan.has(leader_flap);
     case Fault::logs_not_compared: return plan.has(outage) && plan.min_isr >= 2;

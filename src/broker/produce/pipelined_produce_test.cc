@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/testing/test_cluster.h"
+#include "common/base/planted_fault.h"
 
 namespace castellan::broker {
 namespace pipelined_produce_test {
@@ -93,6 +94,12 @@ TEST_F(PipelinedProduce, does_not_release_a_request_with_a_refused_batch) {
   const auto request = send({"a", "unknown"}, 0);
   EXPECT_FALSE(request->answered());
   EXPECT_FALSE(request->released);
+}
+
+TEST_F(PipelinedProduce, the_test_above_finds_its_planted_fault) {
+  const ScopedFault fault(Fault::refused_request_released);
+  cluster_.cut_off(2);
+  EXPECT_TRUE(send({"a", "unknown"}, 0)->released);
 }
 
 TEST_F(PipelinedProduce, holds_a_batch_back_while_the_log_may_have_lost_the_one_before) {
