@@ -26,7 +26,7 @@ bool can_fail_with(DiskOperation operation, int error) {
 }
 
 // As a consumer filters them. Returns the offset behind the last batch.
-Result<int64_t> take_committed(const wire::FetchResponse::PartitionData& data, int64_t offset, const log::Log& log,
+Result<int64_t> take_committed(const wire::FetchResponse::PartitionData& data, int64_t offset, log::Log& log,
                                std::vector<LogModel::Served>& served) {
   record::BatchScanner scanner(data.records.view);
   for (;;) {
@@ -35,6 +35,10 @@ Result<int64_t> take_committed(const wire::FetchResponse::PartitionData& data, i
     if (batch->base_offset() < offset || !batch->crc_valid())
       return fail(ErrorCode::CORRUPT_MESSAGE, "the batch at offset {} is damaged or out of order", offset);
     offset = batch->next_offset();
+    // A response has the cache's epoch in place of a stored one that differs, so only the log shows that.
+    const auto stored = log.read(batch->last_offset(), 1, log.log_end_offset(), true);
+    if (batch->records_count() > 0 && stored && stored->corrected_epoch)
+      return fail(ErrorCode::CORRUPT_MESSAGE, "the epoch cache differs from the batch at {}", batch->base_offset());
     // Deleted records may be back without their epoch.
     const auto epoch = log.leader_epochs().epoch_for_offset(batch->base_offset());
     if (batch->records_count() > 0 && (epoch ? epoch != batch->leader_epoch() : log.leader_epochs().entries().empty()))
@@ -201,7 +205,7 @@ void FailingBroker::move() {
 
 Result<std::vector<LogModel::Served>> FailingBroker::read_committed() {
   std::vector<LogModel::Served> served;
-  const log::Log& log = *partition().log();
+  log::Log& log = *partition().log();
   for (int64_t offset = log.log_start_offset(); offset < log.log_end_offset();) {
     auto request = fetch("t", 0, offset, 0, 0);
     request.isolation_level = 1;
