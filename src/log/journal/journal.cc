@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "common/base/planted_fault.h"
+#include "log/journal/entry_reader.h"
 
 namespace castellan::log {
 
@@ -180,22 +181,10 @@ Result<void> Journal::read_entries(const TopicIdPartition& partition, const Visi
       if (found && place.group < written_end()) places.emplace_back(place, *found);
     }
   }
-  std::unique_ptr<io::File> file;
-  size_t file_number = 0;
-  Bytes bytes;
+  JournalEntryReader reader(surroundings_.files, directory_);
   for (const auto& [place, group] : places) {
-    if (!file || file_number != group.file) {
-      file.reset();
-      TRY(file, surroundings_.files.open(path_of(group.file), io::OpenMode::read_only));
-      file_number = group.file;
-      // This process writes past the page cache, which may have older bytes.
-      if (place.group >= inherited_end_) file->forget_cached(0);
-    }
-    bytes.resize(place.size);
-    TRY(const size_t got, file->read_at(group.position + place.position, bytes));
-    const auto entry = decode_journal_entry(BytesView(bytes).first(got));
-    if (entry && entry->partition == partition && has_contiguous_batches(*entry))
-      TRY_VOID(visit(entry_before(*entry, place.end_offset)));
+    // This process writes past the page cache, which may have older bytes.
+    TRY_VOID(reader.visit(partition, place, group, place.group >= inherited_end_, visit));
   }
   return {};
 }

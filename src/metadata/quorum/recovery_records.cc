@@ -42,7 +42,7 @@ class RecoveryRecords {
     if (!planted(Fault::recovery_keeps_producer_ids)) controller::add(first, record_that_skips_producer_ids());
     TRY_VOID(append(first));
     if (plan_.are_other_voters_lost && plan_.server) TRY_VOID(fence_lost_brokers());
-    if (!plan_.keeps_isr) TRY_VOID(append(records_that_start_comparisons()));
+    if (!plan_.keeps_isr) TRY_VOID(append(records_that_distrust_partitions()));
     return std::move(batches_);
   }
 
@@ -61,16 +61,18 @@ class RecoveryRecords {
     return partition.replicas().size() > 1 && std::ranges::any_of(partition.replicas(), may_survive);
   }
 
-  image::MetadataRecords records_that_start_comparisons() const {
+  // An only replica skips leader epochs too: a replica that is added later could lead in one that it has used.
+  image::MetadataRecords records_that_distrust_partitions() const {
     const image::Image& tip = replay_.tip();
     image::MetadataRecords records;
     for (const auto& [id, topic] : tip.topics.by_id) {
       for (const auto& [index, partition] : topic.partitions) {
-        if (!has_logs_to_compare(partition)) continue;
         image::PartitionState state = partition.state();
-        state.leader = no_node;
-        state.isr = state.elr = state.last_known_elr = {};
-        state.recovery = image::LeaderRecoveryState::RECOVERING;
+        if (has_logs_to_compare(partition)) {
+          state.leader = no_node;
+          state.isr = state.elr = state.last_known_elr = {};
+          state.recovery = image::LeaderRecoveryState::RECOVERING;
+        }
         state.leader_epoch = state.leader_epoch + leader_epochs_skipped;
         ++state.partition_epoch;
         records.push_back(

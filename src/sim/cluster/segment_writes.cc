@@ -34,9 +34,11 @@ bool SegmentWrites::follows_its_marker(Writer& writer, const record::BatchView& 
   return last.has_ended && !batch.is_control();
 }
 
-void SegmentWrites::lose_epochs(const std::string& partition, int32_t first) {
-  for (auto at = writers_.lower_bound({partition, first}); at != writers_.end() && at->first.first == partition; ++at)
-    at->second.is_lost = true;
+void SegmentWrites::lose_epochs(const std::map<std::string, int32_t>& last_known) {
+  for (auto& [key, writer] : writers_) {
+    const auto known = last_known.find(key.first);
+    writer.is_lost |= known == last_known.end() || key.second > known->second;
+  }
 }
 
 void SegmentWrites::on_write(int broker, const std::string& segment_path, BytesView bytes,

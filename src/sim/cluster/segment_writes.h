@@ -19,8 +19,9 @@ class SegmentWrites {
  public:
   void on_write(int broker, const std::string& segment_path, BytesView bytes, const FlippedHeaders& flipped,
                 Report& report);
-  // Exempts the epochs from `first` on that have a writer by now. The controllers have lost them, and use them again.
-  void lose_epochs(const std::string& partition, int32_t first);
+  // Exempts the epochs that have a writer by now, and lie above the last one that the controllers still know of their
+  // partition. The controllers use them again.
+  void lose_epochs(const std::map<std::string, int32_t>& last_known);
 
  private:
   struct Transaction {

@@ -97,6 +97,7 @@ class LossRun {
     const image::ImagePtr copied = copies.image;
     restore_controllers(environment_, cluster_, std::move(copies));
     if (random_.chance(0.4)) {
+      has_served_under_old_copy_ = true;
       workloads_.short_producers.excuse_repeated_ids(true);
       for (const auto& controller : cluster_.controllers) controller->start();
       bring_back_all_but(&late);
@@ -106,7 +107,7 @@ class LossRun {
     workloads_.short_producers.excuse_repeated_ids(false);
     bring_back_all_but(&late);
     scene_.disturb();
-    if (random_.chance(0.5)) force_elections();
+    if (random_.chance(0.5)) force_elections(scene_.partitions());
     if (random_.chance(0.3)) scene_.create_topic("lost", 1);
     scene_.disturb();
   }
@@ -165,9 +166,9 @@ class LossRun {
     }
   }
 
-  bool force_elections() {
+  bool force_elections(const std::vector<TopicPartition>& names) {
     bool has_forced = false;
-    for (const TopicPartition& name : scene_.partitions()) {
+    for (const TopicPartition& name : names) {
       if (cluster_.metadata(name).leader() != no_node) continue;
       for (const auto& broker : cluster_.brokers) workloads_.admin.elect_uncleanly(broker->id(), name);
       environment_.coverage.count(Feature::forced_elections);
@@ -188,7 +189,11 @@ class LossRun {
       cluster_.start_all();
       return cluster_.unhealthy_because();
     };
-    await(environment_, "recovery", obstacle, [this] { return !must_be_served_ && force_elections(); });
+    await(environment_, "recovery", obstacle, [this] {
+      // Leaders of two histories may have committed different records, in any topic. Only an operator can choose.
+      return !must_be_served_ &&
+             force_elections(has_served_under_old_copy_ ? cluster_.partitions() : scene_.partitions());
+    });
     environment_.has_two_histories = false;
   }
 
@@ -222,6 +227,7 @@ class LossRun {
   Prng random_;
   Scene scene_{environment_, cluster_, workloads_, random_};
   bool must_be_served_ = false;  // The runbook promises that nothing is lost.
+  bool has_served_under_old_copy_ = false;
 };
 
 }  // namespace

@@ -20,11 +20,13 @@ const LogMirror& metadata_log_of(Node& node) {
 }
 
 // Elections from `copied` on may be repeated with another winner.
-void lose_leader_epochs(Environment& environment, Cluster& cluster, const image::ImagePtr& copied) {
-  for (const TopicPartition& name : cluster.partitions()) {
-    const image::Partition* before = copied->topics.partition(name.topic, name.index);
-    environment.segment_writes.lose_epochs(name.text(), before != nullptr ? before->leader_epoch().value + 1 : 0);
+void lose_leader_epochs(Environment& environment, const image::Image& copied) {
+  std::map<std::string, int32_t> last_known;
+  for (const auto& [id, topic] : copied.topics.by_id) {
+    for (const auto& [index, partition] : topic.partitions)
+      last_known[TopicPartition{topic.name, index}.text()] = partition.leader_epoch().value;
   }
+  environment.segment_writes.lose_epochs(last_known);
 }
 
 // Ends a node that is contradicted. `broker` is null for a controller.
@@ -135,7 +137,7 @@ void rebuild_quorum(Environment& environment, Cluster& cluster, const image::Ima
     broker->kill();
     if (broker.get() != absent) nodes.push_back(&broker->node());
   }
-  if (absent != nullptr) lose_leader_epochs(environment, cluster, copied);
+  if (absent != nullptr) lose_leader_epochs(environment, *copied);
   else environment.has_two_histories = false;
   cluster.rewind_image(copied);
   ControllerMachine& voter = *cluster.controllers[environment.random.below(cluster.controllers.size())];

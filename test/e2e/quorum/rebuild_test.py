@@ -12,7 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import messages, wire
 from lib.node import wait_until
 from lib.paths import castellan_binary
-from lib.quorum import offline_command
+from lib.quorum import committed_offset, offline_command
 from lib.rebuild import PAGE, compare, join_later, longest_log, rebuild, recover_from
 from lib.restore import copy_volume, kill_all, named_options, restore, starts, take_snapshot, wait_for_no_ops
 from lib.runbook import TOPIC, Records, SeparateRoles, node_id, start
@@ -29,9 +29,11 @@ class Rebuild(unittest.TestCase):
     def restore_controller(self):
         """It runs until it has fenced all brokers, in an epoch of its own."""
         self.cluster.create("last")
+        wait_for_no_ops(self.controller)
+        end = committed_offset(self.controller)
         for broker in self.brokers:
             if broker.running():
-                wait_until(lambda broker=broker: b"last" in self.metadata_of(broker), 30, "it has all changes")
+                wait_until(lambda broker=broker: committed_offset(broker) >= end, 30, "it has all changes as committed")
         kill_all(self.brokers)
         restore([self.controller])
         fenced = self.controller.log_text().count("is fenced")

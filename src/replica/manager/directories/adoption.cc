@@ -6,16 +6,19 @@
 //   step                                         a node that starts after it
 //   1. remove the clean shutdown marker          registers as after a crash
 //   2. mark the stray                            ignores the marks of a stray
-//   3. set the partition's folders aside         has lost that replica's folder
-//   4. remove the name's checkpoint entries      the same
-//   5. give the stray its name                   recovers it, and reports that it may lack records
-//   6. list it in the directory's journal        the same. Without this step, its first append lists it
+//   3. give the partition's folders its entries  replays those of the journal twice, which changes nothing
+//   4. set those folders aside                   has lost that replica's folder
+//   5. remove the name's checkpoint entries      the same
+//   6. give the stray its name                   recovers it, and reports that it may lack records
+//   7. list it in the directory's journal        the same. Without this step, its first append lists it
 
 #include "replica/manager/directories/adoption.h"
 
 #include "common/base/check.h"
 #include "log/directory/directory.h"
 #include "log/directory/partition_folder.h"
+#include "log/directory/partition_metadata.h"
+#include "log/journal/entry_reader.h"
 #include "log/segment.h"
 #include "replica/manager/directories/folder_marks.h"
 #include "replica/state/folder_state.h"
@@ -54,6 +57,28 @@ Result<void> mark_for_adoption(io::FileSystem& files, const std::string& stray) 
 // Syncs also the directories that this run has not changed, because a run that failed may have.
 Result<void> sync_log_dirs(io::FileSystem& files, const AdoptionPlan& plan) {
   for (const std::string& directory : plan.log_dirs) TRY_VOID(files.sync_directory(directory));
+  return {};
+}
+
+// After a crash, only a journal may have a folder's last records. A start would offer them to the adopted folder.
+Result<void> copy_journal_entries(io::FileSystem& files, const AdoptionPlan& plan) {
+  std::vector<std::pair<std::string, log::StoredJournal>> journals;
+  for (const std::string& directory : plan.log_dirs) {
+    TRY(auto stored, log::read_journal(files, directory));
+    journals.emplace_back(directory, std::move(stored));
+  }
+  for (const AdoptionPlan::Adoption& adoption : plan.adoptions) {
+    for (const std::string& folder : adoption.displaced) {
+      const auto topic = log::read_partition_metadata(files, folder).value_or(std::nullopt);
+      const TopicIdPartition id{topic.value_or(adoption.topic.value_or(TopicId{})), adoption.name.partition};
+      std::ranges::stable_partition(journals, [&](const auto& one) { return one.first == io::parent(folder); });
+      TRY_VOID(log::move_entries_to_folder(files, folder, [&](const log::VisitEntry& visit) -> Result<void> {
+        for (const auto& [directory, stored] : journals)
+          TRY_VOID(log::read_stored_entries(files, directory, stored, id, visit));
+        return {};
+      }));
+    }
+  }
   return {};
 }
 
@@ -105,6 +130,7 @@ Result<std::vector<DisplacedFolder>> adopt(io::FileSystem& files, const Adoption
       TRY_VOID(directory->begin());
   }
   for (const AdoptionPlan::Adoption& adoption : plan.adoptions) TRY_VOID(mark_for_adoption(files, adoption.stray));
+  TRY_VOID(copy_journal_entries(files, plan));
   TRY(auto displaced, displace_folders(files, plan, prng));
   TRY_VOID(sync_log_dirs(files, plan));
   for (const auto& directory : directories) TRY_VOID(forget_checkpoint_entries(*directory, plan));
