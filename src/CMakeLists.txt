@@ -50,6 +50,7 @@ castellan_library(image)
 castellan_library(security LINK OpenSSL::Crypto)
 castellan_library(balance LINK castellan::boost)
 castellan_library(diagnosis)
+castellan_library(history)
 castellan_library(controller RELEASE_FILES_AT_ONCE 24)
 castellan_library(partition)
 castellan_library(runtime)
@@ -93,8 +94,14 @@ endif()
 set(EXAMPLES ${CMAKE_SOURCE_DIR}/config)
 castellan_embed(tools/dev/embedded.inc ${EXAMPLES}/combined.properties ${EXAMPLES}/cluster.properties
   ${EXAMPLES}/dev.properties ${EXAMPLES}/tiered.properties)
+set(LIST_FLAGS ${CMAKE_COMMAND} -DTOOLS=${CMAKE_CURRENT_SOURCE_DIR}/tools -DOUTPUT=${GENERATED}/tools/flag_names.inc
+  -P ${CMAKE_SOURCE_DIR}/cmake/flag_names.cmake)
+execute_process(COMMAND ${LIST_FLAGS} COMMAND_ERROR_IS_FATAL ANY)   # The lint needs the list without a build.
+add_custom_target(castellan_flag_names BYPRODUCTS ${GENERATED}/tools/flag_names.inc COMMAND ${LIST_FLAGS}
+  COMMENT "Listing the tools' options" VERBATIM)
 castellan_library(cli LINK Iconv::Iconv nlohmann_json::nlohmann_json
-  APART admin balance container dev doctor groups pod produce_consume records restore usage)
+  APART admin arguments backup balance container dev doctor groups pod produce_consume quorum records restore shell usage)
+add_dependencies(castellan_cli castellan_flag_names)
 
 add_executable(castellan main.cc)
 target_link_libraries(castellan PRIVATE castellan_cli)

@@ -18,12 +18,34 @@ constexpr bool may_create_group =
               wire::ConsumerGroupHeartbeatRequest, wire::ShareGroupHeartbeatRequest, wire::StreamsGroupHeartbeatRequest,
               wire::AlterShareGroupOffsetsRequest>;
 
-// Without an active shard, the coordinator has an error of its own.
-bool is_new_group(const group::Coordinator& coordinator, const std::string& id) {
+// Returns null without an active shard. The coordinator then has an error of its own.
+const group::State* state_for(const group::Coordinator& coordinator, const std::string& id) {
   const auto shard = coordinator.active_shards().find(coordinator.partition_for(id));
-  if (shard == coordinator.active_shards().end()) return false;
-  const group::State& state = shard->second->state();
-  return !state.find(id) && !state.offsets().all().contains(id);
+  return shard == coordinator.active_shards().end() ? nullptr : &shard->second->state();
+}
+
+template <class Body>
+bool adds_offsets(const group::State& state, const Body& body) {
+  for (const auto& topic : body.topics) {
+    for (const auto& partition : topic.partitions) {
+      const auto* stored = state.offsets().find({body.group_id, topic.name, partition.partition_index});
+      // Metadata such as a time varies a little in its size.
+      constexpr size_t slack = 64;
+      const size_t size = partition.committed_metadata ? partition.committed_metadata->size() : 0;
+      if (stored == nullptr || size > std::max(stored->metadata.size(), slack)) return true;
+    }
+  }
+  return false;
+}
+
+// Returns what the request would add to an existing group, or nothing.
+template <class Body>
+std::string_view growth_of(const group::State& state, const Body& body) {
+  if constexpr (is_one_of<Body, wire::OffsetCommitRequest, wire::TxnOffsetCommitRequest>)
+    return adds_offsets(state, body) ? "offsets" : "";
+  else if constexpr (requires { body.member_epoch; }) return body.member_epoch == 0 ? "members" : "";
+  else if constexpr (requires { body.member_id; }) return body.member_id.empty() ? "members" : "";
+  else return {};
 }
 
 }  // namespace
@@ -32,8 +54,12 @@ bool refuse_new_group(Broker& broker, Request& request, const group::ApiRequest&
   const auto refuse = [&]<class Body>(const Body& body) {
     if constexpr (may_create_group<Body>) {
       const StateLimit* limit = broker.reached_state_limit();
-      if (!limit || !is_new_group(broker.groups().coordinator(), body.group_id)) return false;
-      refuse_over_limit(request, &body, limit->refuse(request, "groups"));
+      const group::State* state = limit ? state_for(broker.groups().coordinator(), body.group_id) : nullptr;
+      if (state == nullptr) return false;
+      const bool is_new = !state->find(body.group_id) && !state->offsets().all().contains(body.group_id);
+      const std::string_view things = is_new ? "groups" : limit->is_far_exceeded() ? growth_of(*state, body) : "";
+      if (things.empty()) return false;
+      refuse_over_limit(request, &body, limit->refuse(request, things));
       return true;
     } else {
       return false;

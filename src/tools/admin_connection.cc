@@ -13,7 +13,6 @@
 #include "common/base/trimmed.h"
 #include "tools/exceptions.h"
 #include "tools/input_file.h"
-#include "tools/own_name.h"
 #include "tools/terminal.h"
 #include "client/endpoint.h"
 #include "client/security.h"
@@ -22,12 +21,6 @@
 
 namespace castellan::cli {
 namespace {
-
-// Whether the next argument is this one's value.
-bool takes_value(const std::string& argument, std::span<const Option> connection) {
-  if (argument.find('=') != std::string::npos) return false;
-  return std::ranges::any_of(connection, [&](const Option& option) { return option.name.starts_with(argument); });
-}
 
 Result<std::vector<io::Endpoint>> addresses_of(std::string_view option, std::string_view text) {
   std::vector<io::Endpoint> addresses;
@@ -60,11 +53,10 @@ Result<void> configure(client::ClusterOptions& options, const config::ConfigMap&
 }  // namespace
 
 const std::vector<Option>& connection_options() {
-  using Kind = Option::Kind;
   static const std::vector<Option> options{
-      {"--bootstrap-server", "", Kind::value, false, 1, "A comma-separated list of host:port pairs of brokers."},
-      {"--bootstrap-controller", "", Kind::value, false, 1, "A comma-separated list of host:port pairs of controllers."},
-      {"--command-config", "", Kind::value, false, 0, "A file with client properties. For add-controller, the configuration file of the new controller."}};
+      {.name = "--bootstrap-server", .value = "BOOTSTRAP_SERVER", .exclusive_group = 1, .help = "A comma-separated list of host:port pairs of brokers."},
+      {.name = "--bootstrap-controller", .value = "BOOTSTRAP_CONTROLLER", .exclusive_group = 1, .help = "A comma-separated list of host:port pairs of controllers."},
+      {.name = "--command-config", .value = "COMMAND_CONFIG", .help = "A file with client properties. For add-controller, the configuration file of the new controller."}};
   return options;
 }
 
@@ -73,21 +65,6 @@ std::vector<Option> with_connection(std::vector<Option> options) {
   return options;
 }
 
-std::vector<std::string> command_first(std::span<const std::string> given, std::span<const Option> connection) {
-  std::vector<std::string> arguments(given.begin(), given.end());
-  bool only_connection = true;
-  for (size_t at = 0; at < arguments.size(); ++at) {
-    if (!arguments[at].starts_with("--")) {
-      std::rotate(arguments.begin(), arguments.begin() + static_cast<ptrdiff_t>(at), arguments.begin() + static_cast<ptrdiff_t>(at) + 1);
-      return arguments;
-    }
-    if (arguments[at] == "--help") return {"--help"};
-    if (takes_value(arguments[at], connection)) ++at;
-    else only_connection &= arguments[at].find('=') != std::string::npos;
-  }
-  if (only_connection) arguments.clear();  // then it is the command that is missing
-  return arguments;
-}
 
 // Not through io::FileSystem, which knows no pipes: scripts say /dev/stdin and <(...).
 Result<std::string> read_text_file(const std::string& path) {
@@ -112,17 +89,18 @@ Result<config::ConfigMap> read_properties_file(const std::string& path) {
   return properties;
 }
 
-Result<client::ClusterOptions> cluster_options(std::string_view option, std::string_view addresses, const config::ConfigMap& properties, std::string client_id) {
+Result<client::ClusterOptions> cluster_options(std::string_view option, std::string_view addresses, const config::ConfigMap& properties, std::string client_id,
+                                               bool warns_of_closes) {
   client::ClusterOptions options{.controllers = option == "--bootstrap-controller", .client_id = std::move(client_id)};
   TRY(options.bootstrap, addresses_of(option, addresses));
   TRY_VOID(configure(options, properties));
-  options.waiting = [progress = std::make_shared<Progress>(), closed = std::make_shared<std::atomic<int>>()](const Error& why, client::Deadline end) {
+  options.waiting = [warns_of_closes, progress = std::make_shared<Progress>(), closed = std::make_shared<std::atomic<int>>()](const Error& why, client::Deadline end) {
     const std::string text = fmt::format("Trying for {} s more: {}", end.left().count() / 1000, why.message);
     progress->show(text);
     // A node that stops closes one connection. A listener with another security protocol closes each one.
     constexpr int closed_before_warning = 5;
     if (end.left() < std::chrono::seconds(10)) return;  // the error follows soon
-    if (why.cause == Cause::connection_closed && ++*closed == closed_before_warning && has_own_name() && !::isatty(STDERR_FILENO))
+    if (why.cause == Cause::connection_closed && ++*closed == closed_before_warning && warns_of_closes && !::isatty(STDERR_FILENO))
       std::fputs((text + "\n").c_str(), stderr);
   };
   return options;
@@ -130,12 +108,13 @@ Result<client::ClusterOptions> cluster_options(std::string_view option, std::str
 
 Result<AdminConnection> read_connection(const Parsed& parsed, std::string client_id, const io::FileSystem& files) {
   AdminConnection connection;
-  if (const auto file = parsed.value("--command-config")) {
+  if (const auto file = parsed.find("command-config")) {
     if (!files.exists(*file)) return fail(ErrorCode::INVALID_CONFIG, "Properties file {} does not exist.", *file);
     TRY(connection.properties, read_properties(*file, files));
   }
-  const auto option = parsed.has("--bootstrap-controller") ? OptionName("--bootstrap-controller") : OptionName("--bootstrap-server");
-  TRY(connection.options, cluster_options(option, *parsed.value(option), connection.properties.value_or(config::ConfigMap()), std::move(client_id)));
+  const auto option = parsed.has("bootstrap-controller") ? FlagName("bootstrap-controller") : FlagName("bootstrap-server");
+  TRY(connection.options, cluster_options(fmt::format("--{}", option), *parsed.find(option), connection.properties.value_or(config::ConfigMap()), std::move(client_id),
+                                          parsed.reporter->is_native()));
   return connection;
 }
 

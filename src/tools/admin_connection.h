@@ -14,10 +14,11 @@
 #include <string>
 #include <vector>
 
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
 #include "client/cluster.h"
 #include "client/error_texts.h"
 #include "common/config/properties.h"
+#include "tools/environment.h"
 
 namespace castellan::cli {
 
@@ -25,9 +26,6 @@ namespace castellan::cli {
 const std::vector<Option>& connection_options();
 // A command's own options and these.
 std::vector<Option> with_connection(std::vector<Option> options);
-
-// Some of Kafka's tools want the options of the connection before the command; they are taken at either place, and the command is moved to the front.
-std::vector<std::string> command_first(std::span<const std::string> given, std::span<const Option> connection);
 
 struct AdminConnection {
   client::ClusterOptions options;
@@ -39,8 +37,9 @@ Result<std::string> read_text_file(const std::string& path);
 Result<config::ConfigMap> read_properties_file(const std::string& path);
 
 // Of "host:port,..." and a Java client's properties: security, timeouts, client.id. `option` is named in errors.
-// What is waited for shows as a Progress (tools/terminal.h) for as long as the options live.
-Result<client::ClusterOptions> cluster_options(std::string_view option, std::string_view addresses, const config::ConfigMap& properties, std::string client_id);
+// What is waited for shows as a Progress (tools/terminal.h) for as long as the options live. Apache Kafka's scripts do not warn of closed connections.
+Result<client::ClusterOptions> cluster_options(std::string_view option, std::string_view addresses, const config::ConfigMap& properties, std::string client_id,
+                                               bool warns_of_closes = true);
 
 // One of the two --bootstrap options is given. Errors name the option, the file or the key.
 Result<AdminConnection> read_connection(const Parsed& parsed, std::string client_id, const io::FileSystem& files);

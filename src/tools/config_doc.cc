@@ -59,12 +59,14 @@ void print_keys(std::ostream& out, config::Scope scope) {
 
 }  // namespace
 
-Manual config_doc_manual() {
-  return {"Prints every configuration key with its type, default and limits, as Markdown.", {{.entries = {{"--help", "", "", "Shows the help."}}}}};
+ToolSpec config_doc_spec() {
+  return {.program = "castellan config-doc",
+          .purpose = "Prints every configuration key with its type, default and limits, as Markdown.",
+          .commands = {Command{}},
+          .native = {.examples = {{"Look up the retention settings", "castellan config-doc | grep retention"}}}};
 }
 
-int run_config_doc(std::span<const std::string> arguments, Environment& environment) {
-  if (!arguments.empty() && arguments[0] == "--help") return end_with(0, "usage: castellan config-doc\n" + entries_text(config_doc_manual()), environment);
+int run_config_doc(Parsed& /*parsed*/, Environment& environment) {
   std::ostream& out = environment.out;
   out << "# Configuration\n\n"
          "`castellan config-doc` generates this page from `src/common/config/keys_*.inc`. Do not edit it.\n\n"

@@ -6,7 +6,6 @@
 #include <ostream>
 
 #include "common/config/mask_secrets.h"
-#include "tools/own_name.h"
 
 namespace castellan::cli {
 
@@ -16,7 +15,7 @@ int end_with(int exit_code, std::string_view text, Environment& environment) {
 }
 
 int end_with(const Result<std::string>& text, Environment& environment) {
-  return text ? end_with(0, *text, environment) : end_with(1, without_java_classes(config::mask_secrets(text.error().message)) + "\n", environment);
+  return text ? end_with(0, *text, environment) : end_with(1, environment.reporter->without_java_classes(config::mask_secrets(text.error().message)) + "\n", environment);
 }
 
 int end_with(const Result<void>& done, Environment& environment) { return end_with(done ? Result<std::string>() : unexpected(done.error()), environment); }

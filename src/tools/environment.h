@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What a tool may touch: files, chance, the clock, its two output streams. main.cc hands out the real ones, tests others.
+// What a tool may touch: files, chance, the clock, its two output streams, its reporter. main.cc hands out the real ones, tests others.
 
 #pragma once
 
 #include <iosfwd>
+#include <memory>
 
 #include "common/base/ids.h"
 #include "system/io/clock.h"
 #include "system/io/file.h"
+#include "tools/arguments/reporter.h"
 
 namespace castellan::cli {
 
@@ -19,6 +21,7 @@ struct Environment {
   io::Entropy& entropy;
   std::ostream& out;
   std::ostream& err;
+  std::shared_ptr<Reporter> reporter = std::make_shared<Reporter>();
 };
 
 // How tools end: what they made, or help, goes to standard output with exit code 0; a mistake or an error to standard error with 1. Returns the code.

@@ -6,7 +6,6 @@
 #include <ostream>
 
 #include "common/config/mask_secrets.h"
-#include "tools/own_name.h"
 
 namespace castellan::cli {
 
@@ -22,18 +21,19 @@ std::string exception_class_of(const Error& error) {
   return client::exception_class(error.code);
 }
 
-std::string exception_text(const Error& error) {
-  if (error.code == ErrorCode::NONE) return without_java_classes(config::mask_secrets(error.message));
-  if (has_own_name()) {
+std::string exception_text(const Error& error, const Reporter& reporter) {
+  if (error.code == ErrorCode::NONE) return reporter.without_java_classes(config::mask_secrets(error.message));
+  if (reporter.is_native()) {
     return error.message.empty() ? std::string(client::usual_text(error.code))
-                                 : without_java_classes(config::mask_secrets(error.message));
+                                 : reporter.without_java_classes(config::mask_secrets(error.message));
   }
   return fmt::format("{}: {}", exception_class_of(error), config::mask_secrets(error.message));
 }
 
 int end_with_exception(const Result<void>& done, Environment& environment) {
   if (done) return 0;
-  if (const std::string text = exception_text(done.error()); !text.empty()) environment.err << text << "\n";
+  if (const std::string text = exception_text(done.error(), *environment.reporter); !text.empty())
+    environment.err << text << "\n";
   return 1;
 }
 

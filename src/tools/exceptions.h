@@ -22,8 +22,8 @@ std::unexpected<Error> mistake(fmt::format_string<Arguments...> format, Argument
 // The Java class alone.
 std::string exception_class_of(const Error& error);
 // "org.apache.kafka.common.errors.TimeoutException: ..."; a mistake() has only its message. So has every error
-// under the tool's own name (tools/own_name.h).
-std::string exception_text(const Error& error);
+// under the tool's own name (tools/arguments/reporter.h).
+std::string exception_text(const Error& error, const Reporter& reporter);
 
 // Exit code 0; or 1, and exception_text() on standard error unless that is empty.
 int end_with_exception(const Result<void>& done, Environment& environment);

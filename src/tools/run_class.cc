@@ -53,23 +53,11 @@ constexpr MainClass main_classes[] = {
     {"VerifiableShareConsumer", "verifiable-share-consumer"},
 };
 
-std::string run_class_help() {
-  return "usage: kafka-run-class.sh [-daemon] [-name NAME] [-loggc] CLASS [ARGUMENT...]\n" +
-         entries_text(run_class_manual());
-}
-
 }  // namespace
 
-Result<std::vector<std::string>> command_of_class(std::span<const std::string> given) {
-  bool background = false;
-  size_t at = 0;
-  for (; at < given.size(); ++at) {
-    if (given[at] == "-daemon") background = true;
-    else if (given[at] == "-name") ++at;
-    else if (given[at] != "-loggc") break;
-  }
-  if (at >= given.size()) return mistake("kafka-run-class.sh: name a class");
-  const std::string_view java_class = given[at];
+Result<std::vector<std::string>> command_of_class(const Parsed& parsed) {
+  const bool background = parsed.has("daemon");
+  const std::string_view java_class = parsed.positionals.front();
   const auto* found = std::ranges::find(main_classes, java_class.substr(java_class.rfind('.') + 1), &MainClass::name);
   if (found == std::end(main_classes))
     return mistake("kafka-run-class.sh: there is no JVM here to run '{}'; castellan --help lists the tools",
@@ -77,22 +65,29 @@ Result<std::vector<std::string>> command_of_class(std::span<const std::string> g
   if (background && found->tool != "server") return mistake("kafka-run-class.sh: -daemon applies only to kafka.Kafka");
   std::vector<std::string> command{std::string(found->tool)};
   if (background) command.emplace_back("-daemon");
-  for (const std::string& argument : given.subspan(at + 1)) command.push_back(argument);
+  for (const std::string& argument : std::span(parsed.positionals).subspan(1)) command.push_back(argument);
   return command;
 }
 
-Manual run_class_manual() {
-  return {"Runs the tool that replaces a main class of Apache Kafka, such as org.apache.kafka.tools.GetOffsetShell.",
-          {{.entries = {{"-daemon", "", "", "Runs kafka.Kafka in the background."},
-                        {"-name", "", "NAME", "Has no effect."},
-                        {"-loggc", "", "", "Has no effect."}},
-            .positional = "CLASS [ARGUMENT...]"}}};
+ToolSpec run_class_spec() {
+  return {
+      .program = "kafka-run-class.sh",
+      .purpose =
+          "Runs the tool that replaces a main class of Apache Kafka, such as org.apache.kafka.tools.GetOffsetShell.",
+      .dialect = Dialect::shell,
+      .commands = {{.options = {{.name = "-daemon", .help = "Runs kafka.Kafka in the background."},
+                                {.name = "-name", .value = "NAME", .help = "Has no effect."},
+                                {.name = "-loggc", .help = "Has no effect."},
+                                {.name = "--help", .help = "Shows the help."}},
+                    .positional = "CLASS [ARGUMENT...]",
+                    .words = Command::Words::rest}},
+      .script = {.usage = "usage: kafka-run-class.sh [-daemon] [-name NAME] [-loggc] CLASS [ARGUMENT...]"},
+      .native = {.examples = {{"Run the storage tool by its Java class",
+                               "castellan run-class kafka.tools.StorageTool random-uuid"}}}};
 }
 
-int run_class(std::span<const std::string> arguments, Environment& environment) {
-  if (arguments.empty()) return end_with(1, run_class_help(), environment);
-  if (arguments.front() == "--help") return end_with(0, run_class_help(), environment);
-  const auto command = command_of_class(arguments);
+int run_class(Parsed& parsed, Environment& environment) {
+  const auto command = command_of_class(parsed);
   if (!command) return end_with(1, command.error().message + "\n", environment);
   // Under the script's name, so that the tool behaves as Apache Kafka's does.
   return run(find_tool(command->front())->script, std::span(*command).subspan(1), environment);

@@ -5,15 +5,14 @@
 
 #pragma once
 
-#include <span>
 #include <string>
 #include <vector>
 
-#include "common/base/result.h"
+#include "tools/arguments/parsed.h"
 
 namespace castellan::cli {
 
 // Converts [-daemon] [-name NAME] [-loggc] CLASS ARGUMENT... to the name of the tool and its arguments.
-Result<std::vector<std::string>> command_of_class(std::span<const std::string> given);
+Result<std::vector<std::string>> command_of_class(const Parsed& parsed);
 
 }  // namespace castellan::cli

@@ -9,24 +9,12 @@
 #include <filesystem>
 
 #include "log/directory/directory.h"
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
 #include "tools/tools.h"
 
 namespace castellan::cli {
 
 namespace {
-
-CommandLine salvage_command_line() {
-  return {"castellan salvage",
-          "Discards the corrupt batches of a partition that no other replica can repair, so that the remaining records "
-          "can be read. The node must be stopped.",
-          {{.name = "",
-            .help = "",
-            .options = {{.name = "--yes",
-                         .help = "Discards the corrupt batches. Without this option they are only listed."}},
-            .positional = "FOLDER",
-            .positional_help = "A partition's folder, such as /var/lib/kafka/__consumer_offsets-7."}}};
-}
 
 Result<log::SalvageReport> salvage_folder(const std::string& given, bool apply, Environment& environment) {
   auto& files = environment.files;
@@ -49,12 +37,24 @@ Result<log::SalvageReport> salvage_folder(const std::string& given, bool apply, 
 
 }  // namespace
 
-Manual salvage_manual() { return salvage_command_line().manual(); }
+ToolSpec salvage_spec() {
+  return {
+      .program = "castellan salvage",
+      .purpose =
+          "Discards the corrupt batches of a partition that no other replica can repair, so that the remaining records "
+          "can be read. The node must be stopped.",
+      .commands = {{.name = "",
+                    .help = "",
+                    .options = {{.name = "--yes",
+                                 .help = "Discards the corrupt batches. Without this option they are only listed."}},
+                    .positional = "FOLDER",
+                    .positional_help = "A partition's folder, such as /var/lib/kafka/__consumer_offsets-7."}},
+      .native = {.examples = {{"List the corrupt batches of a partition on a stopped node",
+                               "castellan salvage data/orders-0"}}}};
+}
 
-int run_salvage(std::span<const std::string> arguments, Environment& environment) {
-  const Parsed parsed = salvage_command_line().parse(arguments, environment.files);
-  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
-  const bool apply = parsed.has("--yes");
+int run_salvage(Parsed& parsed, Environment& environment) {
+  const bool apply = parsed.has("yes");
   bool damage_left = false;
   for (const std::string& folder : parsed.positionals) {
     const auto report = salvage_folder(folder, apply, environment);

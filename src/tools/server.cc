@@ -9,7 +9,6 @@
 #include "tools/background.h"
 #include "tools/directory_spelling.h"
 #include "tools/process_title.h"
-#include "tools/own_name.h"
 #include "tools/server_arguments.h"
 #include "tools/tools.h"
 #include "tools/version.h"
@@ -22,7 +21,10 @@
 namespace castellan::cli {
 namespace {
 
-constexpr std::string_view server_usage = "USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*\n";
+std::string server_version_for(std::span<const std::string> arguments) {
+  if (!std::ranges::contains(arguments, "--version")) return {};
+  return fmt::format("{} (castellan {}) commit {}", kafka_version, program_version, build_commit());
+}
 
 Result<config::ServerConfig> read(const ServerArguments& arguments, const io::FileSystem& files, config::ConfigMap& unresolved) {
   TRY(unresolved, arguments.read(files));
@@ -38,25 +40,24 @@ Result<config::ServerConfig> read(const ServerArguments& arguments, const io::Fi
 
 }  // namespace
 
-Manual server_manual() {
-  return {"Runs a broker, a controller or both from a properties file, until SIGTERM or Ctrl-C. The storage tool must format its directories first.",
-          {{.entries = {{"-daemon", "", "", "Runs in the background, and logs to $LOG_DIR/kafkaServer.out. Must be the first argument."},
-                        {"--override", "", "property=value", "Overrides a setting of the file. May be repeated."},
-                        {"--version", "", "", "Prints the version."}},
-            .positional = "server.properties"}}};
+ToolSpec server_spec() {
+  return {.program = "kafka-server-start.sh",
+          .purpose = "Runs a broker, a controller or both from a properties file, until SIGTERM or Ctrl-C. The storage tool must format its directories first.",
+          .dialect = Dialect::shell,
+          .commands = {{.options = {{.name = "-daemon", .help = "Runs in the background, and logs to $LOG_DIR/kafkaServer.out. Must be the first argument."},
+                                    {.name = "--override", .value = "property=value", .repeated = true, .help = "Overrides a setting of the file. May be repeated."},
+                                    {.name = "--version", .help = "Prints the version."}},
+                        .positional = "server.properties",
+                        .words = Command::Words::optional}},
+          .script = {.version_for = server_version_for, .usage = "USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*"},
+          .native = {.examples = {{"Run a formatted node", "castellan server server.properties"},
+                    {"Run it with one setting changed",
+                     "castellan server server.properties --override log.retention.hours=24"}}}};
 }
 
-int run_server(std::span<const std::string> given, Environment& environment) {
-  if (std::find(given.begin(), given.end(), "--version") != given.end()) {
-    environment.out << kafka_version << " (castellan " << program_version << ") commit " << build_commit() << "\n";
-    return 0;
-  }
-  const auto arguments = ServerArguments::parse(given);
-  if (!arguments && has_own_name()) return end_with(1, note_usage_error("it takes [-daemon] FILE [--override KEY=VALUE]...") + "\n", environment);
-  if (!arguments) {
-    environment.err << server_usage << entries_text(server_manual());
-    return 1;
-  }
+int run_server(Parsed& parsed, Environment& environment) {
+  const auto arguments = ServerArguments::of(parsed);
+  if (!arguments) return end_with(1, parsed.usage("it takes [-daemon] FILE [--override KEY=VALUE]...").error().message + "\n", environment);
   config::ConfigMap unresolved;
   auto server = read(*arguments, environment.files, unresolved);
   if (!server) {

@@ -3,33 +3,31 @@
 
 #include "tools/server_arguments.h"
 
+#include "tools/arguments/parse.h"
 #include "tools/input_file.h"
+#include "tools/tools.h"
 
 namespace castellan::cli {
 
-std::optional<ServerArguments> ServerArguments::parse(std::span<const std::string> given) {
-  ServerArguments arguments;
-  for (size_t i = 0; i < given.size(); ++i) {
-    std::string text = given[i];
-    if (text == "-daemon" && i == 0) {
-      arguments.background = true;
-      continue;
-    }
-    if (text == "--override" && i + 1 < given.size()) {
-      text = given[++i];
-    } else if (text.starts_with("--override=")) {
-      text.erase(0, 11);
-    } else if (arguments.file.empty() && !text.starts_with("-")) {
-      arguments.file = text;
-      continue;
-    } else {
-      return std::nullopt;
-    }
-    const size_t equals = text.find('=');
-    arguments.overrides.emplace_back(text.substr(0, equals), equals == std::string::npos ? "" : text.substr(equals + 1));
-  }
-  if (arguments.file.empty()) return std::nullopt;
+std::optional<ServerArguments> ServerArguments::of(const Parsed& parsed) {
+  if (parsed.positionals.size() != 1 || parsed.positionals.front().empty()) return std::nullopt;
+  ServerArguments arguments{.background = parsed.has("daemon"), .file = parsed.positionals.front()};
+  if (arguments.background && parsed.order.front() != "daemon") return std::nullopt;
+  arguments.add_overrides(parsed.values("override"));
   return arguments;
+}
+
+std::optional<ServerArguments> ServerArguments::parse(std::span<const std::string> given, const io::FileSystem& files) {
+  const ToolSpec spec = server_spec();
+  const Call call = cli::parse(spec, given, std::make_shared<Reporter>(), files);
+  return call.ending ? std::nullopt : of(call.parsed);
+}
+
+void ServerArguments::add_overrides(std::span<const std::string> settings) {
+  for (const std::string& text : settings) {
+    const size_t equals = text.find('=');
+    overrides.emplace_back(text.substr(0, equals), equals == std::string::npos ? "" : text.substr(equals + 1));
+  }
 }
 
 Result<config::ConfigMap> ServerArguments::read(const io::FileSystem& files) const {

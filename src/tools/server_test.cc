@@ -19,7 +19,7 @@ class Server : public testing::Test {
     auto clock = io::make_system_clock();
     auto entropy = io::make_system_entropy();
     Environment environment{files, *clock, *entropy, out, err};
-    return run_server(arguments, environment);
+    return run_tool("server", arguments, environment);
   }
   void write(std::string_view text) { ASSERT_TRUE(files.make_directories("/c") && files.replace_file("/c/server.properties", as_bytes(text))); }
   // One line that has these words.

@@ -15,17 +15,15 @@
 
 #include "common/base/parse_number.h"
 #include "common/base/trimmed.h"
+#include "tools/arguments/parse.h"
 #include "tools/input_file.h"
 #include "tools/process_title.h"
 #include "tools/run_class.h"
 #include "tools/server_arguments.h"
-#include "tools/own_name.h"
 #include "tools/tools.h"
 
 namespace castellan::cli {
 namespace {
-
-constexpr std::string_view stop_usage = "usage: kafka-server-stop.sh [--process-role=ROLES] [--node-id=ID]\n";
 
 struct Running {
   pid_t pid = 0;
@@ -42,33 +40,36 @@ std::vector<std::string> command_line(const std::filesystem::path& process) {
 bool names_server(std::string_view word) { return find_tool(word) == find_tool("server"); }
 
 // kafka-server-start.sh ... or kafka-run-class.sh kafka.Kafka ..., or castellan with any name of these behind it.
-std::optional<ServerArguments> server_arguments(std::span<const std::string> words) {
+std::optional<ServerArguments> server_arguments(std::span<const std::string> words, const io::FileSystem& files) {
   const std::string title = !words.empty() && is_process_title(words.back()) ? words.back() : "";
   if (!title.empty()) words = words.first(words.size() - 1);
   // The tarball's program is started as LOADER --library-path FOLDER PROGRAM ...
   if (words.size() > 3 && words[1] == "--library-path") words = words.subspan(3);
   if (words.empty()) return std::nullopt;
   const std::string program = io::base_name(words[0]);
-  if (program.starts_with("kafka-server-start")) return ServerArguments::parse(words.subspan(1));
+  if (program.starts_with("kafka-server-start")) return ServerArguments::parse(words.subspan(1), files);
   const bool named_behind = program == "castellan" && words.size() > 1;
   const std::string& name = named_behind ? words[1] : program;
   words = words.subspan(named_behind ? 2 : 1);
-  if (named_behind && names_server(name)) return ServerArguments::parse(words);
+  if (named_behind && names_server(name)) return ServerArguments::parse(words, files);
   // The nodes of `castellan dev` share its command line. Only they have a title.
   if (named_behind && name == "dev" && !title.empty()) return ServerArguments{.file = file_in_process_title(title)};
   if (find_tool(name) != find_tool("run-class")) return std::nullopt;
-  const auto command = command_of_class(words);
+  const ToolSpec spec = run_class_spec();
+  const Call call = parse(spec, words, std::make_shared<Reporter>(), files);
+  if (call.ending) return std::nullopt;
+  const auto command = command_of_class(call.parsed);
   if (!command || !names_server(command->front())) return std::nullopt;
-  return ServerArguments::parse(std::span(*command).subspan(1));
+  return ServerArguments::parse(std::span(*command).subspan(1), files);
 }
 
-std::vector<Running> running_servers() {
+std::vector<Running> running_servers(const io::FileSystem& files) {
   std::vector<Running> found;
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator("/proc", ignored)) {
     const auto pid = parse_number<pid_t>(entry.path().filename().string());
     if (!pid || *pid == ::getpid()) continue;
-    auto arguments = server_arguments(command_line(entry.path()));
+    auto arguments = server_arguments(command_line(entry.path()), files);
     if (!arguments) continue;
     // The same file for whoever started it in another folder.
     arguments->file = (std::filesystem::read_symlink(entry.path() / "cwd", ignored) / arguments->file).string();
@@ -94,28 +95,19 @@ std::optional<int> signal_number(std::string_view name) {
 
 }  // namespace
 
-Manual stop_manual() {
-  return {"Stops the nodes on this machine with SIGTERM. The variable SIGNAL selects another signal by name or number.",
-          {{.entries = {{"--process-role", "", "ROLES", "Stops only the nodes with these process.roles."},
-                        {"--node-id", "", "ID", "Stops only the node with this node.id. Overrides --process-role."}}}}};
+ToolSpec stop_spec() {
+  return {.program = "kafka-server-stop.sh",
+          .purpose = "Stops the nodes on this machine with SIGTERM. The variable SIGNAL selects another signal by name or number.",
+          .dialect = Dialect::shell,
+          .commands = {{.options = {{.name = "--process-role", .value = "ROLES", .help = "Stops only the nodes with these process.roles."},
+                                    {.name = "--node-id", .value = "ID", .help = "Stops only the node with this node.id. Overrides --process-role."},
+                                    {.name = "--help", .help = "Shows the help."}}}},
+          .script = {.usage = "usage: kafka-server-stop.sh [--process-role=ROLES] [--node-id=ID]"},
+          .native = {.examples = {{"Stop node 1 on this machine", "castellan stop --node-id 1"}}}};
 }
 
-int run_stop(std::span<const std::string> given, Environment& environment) {
-  std::optional<std::string> roles, id;
-  for (size_t i = 0; i < given.size(); ++i) {
-    std::string text = given[i];
-    if ((text == "--process-role" || text == "--node-id") && i + 1 < given.size()) text += "=" + given[++i];
-    if (text.starts_with("--process-role=")) {
-      roles = text.substr(15);
-    } else if (text.starts_with("--node-id=")) {
-      id = text.substr(10);
-    } else {
-      const bool help = text == "--help";
-      if (!help && has_own_name()) return end_with(1, note_usage_error("it takes [--process-role ROLES] [--node-id ID]") + "\n", environment);
-      (help ? environment.out : environment.err) << stop_usage << entries_text(stop_manual());
-      return help ? 0 : 1;
-    }
-  }
+int run_stop(Parsed& parsed, Environment& environment) {
+  const auto roles = parsed.find("process-role"), id = parsed.find("node-id");
   if (roles && id) environment.out << "--node-id is given, so --process-role does not count\n";
   const char* wanted = std::getenv("SIGNAL");
   const auto signal = signal_number(wanted && *wanted ? wanted : "TERM");
@@ -126,7 +118,7 @@ int run_stop(std::span<const std::string> given, Environment& environment) {
 
   int stopped = 0, failed = 0;
   std::vector<pid_t> from_pipes;
-  for (const Running& server : running_servers()) {
+  for (const Running& server : running_servers(environment.files)) {
     if (roles || id) {
       if (is_stream(server.arguments.file)) {
         from_pipes.push_back(server.pid);

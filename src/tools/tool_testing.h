@@ -20,8 +20,7 @@ struct Output {
   std::string err;
 };
 
-template <typename Command>
-Output output_of(Command command, io::FileSystem& files, const std::vector<std::string>& arguments) {
+inline Output output_of(std::string_view tool, io::FileSystem& files, const std::vector<std::string>& arguments) {
   struct StandingClock final : io::Clock {
     MonotonicTime monotonic() const override { return {}; }
     WallTime wall() const override { return {}; }
@@ -31,7 +30,7 @@ Output output_of(Command command, io::FileSystem& files, const std::vector<std::
   } entropy;
   std::ostringstream out, err;
   Environment environment{files, clock, entropy, out, err};
-  const int code = command(arguments, environment);
+  const int code = run_tool(tool, arguments, environment);
   return {code, out.str(), err.str()};
 }
 

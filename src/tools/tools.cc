@@ -9,7 +9,7 @@
 #include <iostream>
 
 #include "tools/admin/tools.h"
-#include "tools/own_name.h"
+#include "tools/arguments/parse.h"
 #include "tools/produce_consume/tools.h"
 #include "tools/records/tools.h"
 #include "tools/restore/restore.h"
@@ -17,80 +17,81 @@
 #include "tools/usage/default_address.h"
 #include "tools/usage/escaping_stream.h"
 #include "tools/usage/help.h"
-#include "tools/usage/prepared_call.h"
 #include "tools/version.h"
 
 namespace castellan::cli {
 namespace {
 
 template <admin::AdminTool (*make)()>
-constexpr Tool admin_tool(std::string_view name, std::string_view script, std::string_view summary) {
-  return {name, script, summary, [](std::span<const std::string> arguments, Environment& environment) { return admin::run_tool(make, arguments, environment); },
-          [] { return admin::manual_of(make); }};
+constexpr Tool admin_tool(std::string_view name, std::string_view script, ToolGroup group, std::string_view summary) {
+  return {name, script, group, summary, [](Parsed& parsed, Environment& environment) { return admin::run_tool(make, parsed, environment); },
+          [] { return admin::spec_of(make); }};
 }
 
 constexpr Tool table[] = {
-    {"dev", "", "Start a local node or cluster for development and tests, without any file", run_dev, dev_manual},
-    {"server", "kafka-server-start.sh", "Run a broker or controller from a properties file", run_server, server_manual},
-    {"stop", "kafka-server-stop.sh", "Stop the nodes on this machine", run_stop, stop_manual},
-    {"doctor", "", "Find problems in a node or a cluster, such as replicas that are out of sync", run_doctor, doctor_manual},
-    {"storage", "kafka-storage.sh", "Format and inspect the log directories of a node", run_storage, storage_manual},
-    {"quorum", "kafka-metadata-quorum.sh", "Show the controller quorum and change its voters", run_quorum, quorum_manual},
-    {"features", "kafka-features.sh", "Show and change feature levels", run_features, features_manual},
-    {"cluster", "kafka-cluster.sh", "Show the cluster id and endpoints, and unregister nodes", run_cluster, cluster_manual},
-    {"balance", "", "Rebalance the cluster, drain brokers, and check whether they can stop", run_balance, balance_manual},
-    {"dump-log", "kafka-dump-log.sh", "Print the contents of log segments and indexes", run_dump_log, dump_log_manual},
-    {"salvage", "", "Discard the corrupt batches of a partition", run_salvage, salvage_manual},
-    {"resend", "", "List truncated records and produce them again", records::run_resend, records::resend_manual},
-    {"restore", "", "Restore tiered topics from their bucket", run_restore, restore_manual},
-    {"metadata-shell", "kafka-metadata-shell.sh", "Browse the metadata of a cluster or a file", run_metadata_shell, metadata_shell_manual},
-    admin_tool<admin::topics_tool>("topics", "kafka-topics.sh", "Create, list, describe, empty and delete topics, and add partitions"),
-    admin_tool<admin::configs_tool>("configs", "kafka-configs.sh", "Show and change settings, quotas and SCRAM credentials"),
-    admin_tool<admin::acls_tool>("acls", "kafka-acls.sh", "List, add and remove ACLs"),
-    admin_tool<admin::leader_election_tool>("leader-election", "kafka-leader-election.sh", "Start leader elections for partitions"),
-    admin_tool<admin::reassign_partitions_tool>("reassign-partitions", "kafka-reassign-partitions.sh", "Move replicas according to a plan"),
-    admin_tool<admin::log_dirs_tool>("log-dirs", "kafka-log-dirs.sh", "Show the replicas in each log directory"),
-    admin_tool<admin::broker_api_versions_tool>("broker-api-versions", "kafka-broker-api-versions.sh", "Show the API versions of each broker"),
-    admin_tool<admin::get_offsets_tool>("get-offsets", "kafka-get-offsets.sh", "Show the latest or earliest offset of each partition"),
-    admin_tool<admin::delete_records_tool>("delete-records", "kafka-delete-records.sh", "Delete the records before an offset"),
-    admin_tool<admin::client_metrics_tool>("client-metrics", "kafka-client-metrics.sh", "Manage subscriptions to client metrics"),
-    admin_tool<admin::delegation_tokens_tool>("delegation-tokens", "kafka-delegation-tokens.sh", "Create, renew, expire and describe delegation tokens"),
-    admin_tool<admin::groups_tool>("groups", "kafka-groups.sh", "List the groups of all types"),
-    admin_tool<admin::consumer_groups_tool>("consumer-groups", "kafka-consumer-groups.sh", "Show consumer groups and their lag, and reset offsets"),
-    admin_tool<admin::share_groups_tool>("share-groups", "kafka-share-groups.sh", "Show share groups and their lag, and reset offsets"),
-    admin_tool<admin::streams_groups_tool>("streams-groups", "kafka-streams-groups.sh", "Show streams groups and their lag, and reset offsets"),
-    admin_tool<admin::streams_application_reset_tool>("streams-application-reset", "kafka-streams-application-reset.sh", "Reset a Kafka Streams application"),
-    {"transactions", "kafka-transactions.sh", "Show transactions, and abort hanging ones", admin::run_transactions, admin::transactions_manual},
-    {"produce", "", "Write lines or JSON records from standard input to a topic", records::run_produce, records::produce_manual},
-    {"consume", "", "Print a topic: all of it, the last records, or from a time or an offset", records::run_consume, records::consume_manual},
-    {"console-producer", "kafka-console-producer.sh", "Produce the lines of standard input to a topic",
-     records::run_console_producer, records::console_producer_manual},
-    {"console-consumer", "kafka-console-consumer.sh", "Consume and print the records of topics",
-     records::run_console_consumer, records::console_consumer_manual},
-    {"console-share-consumer", "kafka-console-share-consumer.sh", "Consume and print records in a share group",
-     records::run_console_share_consumer, records::console_share_consumer_manual},
-    {"producer-perf-test", "kafka-producer-perf-test.sh", "Measure producer throughput",
-     records::run_producer_perf_test, records::producer_perf_test_manual},
-    {"consumer-perf-test", "kafka-consumer-perf-test.sh", "Measure consumer throughput",
-     records::run_consumer_perf_test, records::consumer_perf_test_manual},
-    {"share-consumer-perf-test", "kafka-share-consumer-perf-test.sh", "Measure share consumer throughput",
-     records::run_share_consumer_perf_test, records::share_consumer_perf_test_manual},
-    {"e2e-latency", "kafka-e2e-latency.sh", "Measure the latency from producer to consumer",
-     records::run_e2e_latency, records::e2e_latency_manual},
-    {"verifiable-producer", "kafka-verifiable-producer.sh", "Produce numbers, and report each result as JSON",
-     records::run_verifiable_producer, records::verifiable_producer_manual},
-    {"verifiable-consumer", "kafka-verifiable-consumer.sh", "Consume in a group, and report each event as JSON",
-     records::run_verifiable_consumer, records::verifiable_consumer_manual},
-    {"verifiable-share-consumer", "kafka-verifiable-share-consumer.sh", "Consume in a share group, and report each event as JSON",
-     records::run_verifiable_share_consumer, records::verifiable_share_consumer_manual},
-    {"replica-verification", "kafka-replica-verification.sh", "Check that replicas hold the same records",
-     records::run_replica_verification, records::replica_verification_manual},
-    {"run-class", "kafka-run-class.sh", "Run a tool by the name of its Java class", run_class, run_class_manual},
-    {"container", "", "Configure and format a node from KAFKA_* variables", run_container, container_manual},
-    {"pod", "", "Run the steps of the Helm chart inside a pod", run_pod, pod_manual},
-    {"man", "", "Write the man pages into a folder", run_man, man_manual},
-    {"completion", "", "Print the completion script for bash, zsh or fish", run_completion, completion_manual},
-    {"config-doc", "", "Print all configuration keys as Markdown", run_config_doc, config_doc_manual},
+    {"dev", "", ToolGroup::nodes, "Start a local node or cluster for development and tests, without any file", run_dev, dev_spec},
+    {"server", "kafka-server-start.sh", ToolGroup::nodes, "Run a broker or controller from a properties file", run_server, server_spec},
+    {"stop", "kafka-server-stop.sh", ToolGroup::nodes, "Stop the nodes on this machine", run_stop, stop_spec},
+    {"doctor", "", ToolGroup::operation, "Find problems in a node or a cluster, such as replicas that are out of sync", run_doctor, doctor_spec},
+    {"history", "", ToolGroup::operation, "Show who has changed topics, settings, ACLs and more, and why leaders have changed", run_history, history_spec},
+    {"storage", "kafka-storage.sh", ToolGroup::nodes, "Format and inspect the log directories of a node", run_storage, storage_spec},
+    {"quorum", "kafka-metadata-quorum.sh", ToolGroup::operation, "Show the controller quorum and change its voters", run_quorum, quorum_spec},
+    {"features", "kafka-features.sh", ToolGroup::settings, "Show and change feature levels", run_features, features_spec},
+    {"cluster", "kafka-cluster.sh", ToolGroup::operation, "Show the cluster id and endpoints, and unregister nodes", run_cluster, cluster_spec},
+    {"balance", "", ToolGroup::operation, "Rebalance the cluster, drain brokers, and check whether they can stop", run_balance, balance_spec},
+    {"dump-log", "kafka-dump-log.sh", ToolGroup::recovery, "Print the contents of log segments and indexes", run_dump_log, dump_log_spec},
+    {"salvage", "", ToolGroup::recovery, "Discard the corrupt batches of a partition", run_salvage, salvage_spec},
+    {"resend", "", ToolGroup::recovery, "List truncated records and produce them again", records::run_resend, records::resend_spec},
+    {"backup", "", ToolGroup::recovery, "Export topics, settings, ACLs, quotas and offsets, and import them elsewhere", run_backup, backup_spec},
+    {"restore", "", ToolGroup::recovery, "Restore tiered topics from their bucket", run_restore, restore_spec},
+    {"metadata-shell", "kafka-metadata-shell.sh", ToolGroup::recovery, "Browse the metadata of a cluster or a file", run_metadata_shell, metadata_shell_spec},
+    admin_tool<admin::topics_tool>("topics", "kafka-topics.sh", ToolGroup::records, "Create, list, describe, empty and delete topics, and add partitions"),
+    admin_tool<admin::configs_tool>("configs", "kafka-configs.sh", ToolGroup::settings, "Show and change settings, quotas and SCRAM credentials"),
+    admin_tool<admin::acls_tool>("acls", "kafka-acls.sh", ToolGroup::settings, "List, add and remove ACLs"),
+    admin_tool<admin::leader_election_tool>("leader-election", "kafka-leader-election.sh", ToolGroup::operation, "Start leader elections for partitions"),
+    admin_tool<admin::reassign_partitions_tool>("reassign-partitions", "kafka-reassign-partitions.sh", ToolGroup::operation, "Move replicas according to a plan"),
+    admin_tool<admin::log_dirs_tool>("log-dirs", "kafka-log-dirs.sh", ToolGroup::operation, "Show the replicas in each log directory"),
+    admin_tool<admin::broker_api_versions_tool>("broker-api-versions", "kafka-broker-api-versions.sh", ToolGroup::operation, "Show the API versions of each broker"),
+    admin_tool<admin::get_offsets_tool>("get-offsets", "kafka-get-offsets.sh", ToolGroup::records, "Show the latest or earliest offset of each partition"),
+    admin_tool<admin::delete_records_tool>("delete-records", "kafka-delete-records.sh", ToolGroup::records, "Delete the records before an offset"),
+    admin_tool<admin::client_metrics_tool>("client-metrics", "kafka-client-metrics.sh", ToolGroup::settings, "Manage subscriptions to client metrics"),
+    admin_tool<admin::delegation_tokens_tool>("delegation-tokens", "kafka-delegation-tokens.sh", ToolGroup::settings, "Create, renew, expire and describe delegation tokens"),
+    admin_tool<admin::groups_tool>("groups", "kafka-groups.sh", ToolGroup::groups, "List the groups of all types"),
+    admin_tool<admin::consumer_groups_tool>("consumer-groups", "kafka-consumer-groups.sh", ToolGroup::groups, "Show consumer groups and their lag, and reset offsets"),
+    admin_tool<admin::share_groups_tool>("share-groups", "kafka-share-groups.sh", ToolGroup::groups, "Show share groups and their lag, and reset offsets"),
+    admin_tool<admin::streams_groups_tool>("streams-groups", "kafka-streams-groups.sh", ToolGroup::groups, "Show streams groups and their lag, and reset offsets"),
+    admin_tool<admin::streams_application_reset_tool>("streams-application-reset", "kafka-streams-application-reset.sh", ToolGroup::groups, "Reset a Kafka Streams application"),
+    {"transactions", "kafka-transactions.sh", ToolGroup::records, "Show transactions, and abort hanging ones", admin::run_transactions, admin::transactions_spec},
+    {"produce", "", ToolGroup::records, "Write lines or JSON records from standard input to a topic", records::run_produce, records::produce_spec},
+    {"consume", "", ToolGroup::records, "Print a topic: all of it, the last records, or from a time or an offset", records::run_consume, records::consume_spec},
+    {"console-producer", "kafka-console-producer.sh", ToolGroup::records, "Produce the lines of standard input to a topic",
+     records::run_console_producer, records::console_producer_spec},
+    {"console-consumer", "kafka-console-consumer.sh", ToolGroup::records, "Consume and print the records of topics",
+     records::run_console_consumer, records::console_consumer_spec},
+    {"console-share-consumer", "kafka-console-share-consumer.sh", ToolGroup::records, "Consume and print records in a share group",
+     records::run_console_share_consumer, records::console_share_consumer_spec},
+    {"producer-perf-test", "kafka-producer-perf-test.sh", ToolGroup::tests, "Measure producer throughput",
+     records::run_producer_perf_test, records::producer_perf_test_spec},
+    {"consumer-perf-test", "kafka-consumer-perf-test.sh", ToolGroup::tests, "Measure consumer throughput",
+     records::run_consumer_perf_test, records::consumer_perf_test_spec},
+    {"share-consumer-perf-test", "kafka-share-consumer-perf-test.sh", ToolGroup::tests, "Measure share consumer throughput",
+     records::run_share_consumer_perf_test, records::share_consumer_perf_test_spec},
+    {"e2e-latency", "kafka-e2e-latency.sh", ToolGroup::tests, "Measure the latency from producer to consumer",
+     records::run_e2e_latency, records::e2e_latency_spec},
+    {"verifiable-producer", "kafka-verifiable-producer.sh", ToolGroup::tests, "Produce numbers, and report each result as JSON",
+     records::run_verifiable_producer, records::verifiable_producer_spec},
+    {"verifiable-consumer", "kafka-verifiable-consumer.sh", ToolGroup::tests, "Consume in a group, and report each event as JSON",
+     records::run_verifiable_consumer, records::verifiable_consumer_spec},
+    {"verifiable-share-consumer", "kafka-verifiable-share-consumer.sh", ToolGroup::tests, "Consume in a share group, and report each event as JSON",
+     records::run_verifiable_share_consumer, records::verifiable_share_consumer_spec},
+    {"replica-verification", "kafka-replica-verification.sh", ToolGroup::recovery, "Check that replicas hold the same records",
+     records::run_replica_verification, records::replica_verification_spec},
+    {"run-class", "kafka-run-class.sh", ToolGroup::installation, "Run a tool by the name of its Java class", run_class, run_class_spec},
+    {"container", "", ToolGroup::installation, "Configure and format a node from KAFKA_* variables", run_container, container_spec},
+    {"pod", "", ToolGroup::installation, "Run the steps of the Helm chart inside a pod", run_pod, pod_spec},
+    {"man", "", ToolGroup::installation, "Write the man pages into a folder", run_man, man_spec},
+    {"completion", "", ToolGroup::installation, "Print the completion script for bash, zsh or fish", run_completion, completion_spec},
+    {"config-doc", "", ToolGroup::installation, "Print all configuration keys as Markdown", run_config_doc, config_doc_spec},
 };
 
 // Output that is cut short must not pass for the whole.
@@ -99,35 +100,50 @@ int flush_output(int exit_code, Environment& environment) {
   return end_with(std::max(exit_code, 1), "The output could not be written: is the disk full?\n", environment);
 }
 
-// A node's exit code is about its data, not about its log.
-int run_to_the_end(const Tool& tool, std::span<const std::string> arguments, Environment& environment) {
-  const int exit_code = tool.run(arguments, environment);
-  if (tool.run == run_class) return exit_code;  // the tool behind it has been through here
-  return tool.run == run_server || tool.run == run_dev ? exit_code : flush_output(exit_code, environment);
+bool runs_node(const Tool& tool) { return tool.run == run_server || tool.run == run_dev; }
+
+int print_ending(const Tool& tool, const ToolSpec& spec, const Ending& ending, Environment& environment) {
+  (ending.is_for_output ? environment.out : environment.err) << (ending.is_native_help ? usage::tool_help(tool, spec, ending.command) : ending.message);
+  return ending.exit_code;
 }
 
-// Runs the tool with the behaviour of tools/own_name.h. The log of a node escapes its own lines.
-int run_prepared(const Tool& tool, const usage::PreparedCall& call, Environment& environment) {
-  const bool escapes = tool.run != run_server && tool.run != run_dev;
-  const bool escapes_out = escapes && &environment.out == &std::cout && ::isatty(STDOUT_FILENO);
-  const bool escapes_err = escapes && &environment.err == &std::cerr && ::isatty(STDERR_FILENO);
-  usage::EscapingStream out(environment.out), err(environment.err);
-  Environment escaped{environment.files, environment.clock, environment.entropy, escapes_out ? out : environment.out, escapes_err ? err : environment.err};
-  const OwnName own_name(tool.name, escapes_out);
-  int exit_code = run_to_the_end(tool, call.arguments, escaped);
-  if (exit_code == 0 && own_name.has_failure) exit_code = 1;
-  if (exit_code == 0) return 0;
-  environment.err << call.suggestion << (own_name.has_usage_error ? usage::help_pointer(tool) : call.hint);
+int run_call(const Tool& tool, const ToolSpec& spec, Call& call, Environment& environment) {
+  if (call.ending) return print_ending(tool, spec, *call.ending, environment);
+  if (call.cluster.is_default_address && !spec.native.reports_absent_cluster && !usage::default_address_accepts()) {
+    call.cluster.origin.clear();
+    return end_with(1, fmt::format("castellan {}: nothing listens on {}, the default address.\nGive {} HOST:PORT, or set {}. 'castellan dev' starts a node.\n",
+                                   tool.name, usage::default_address, spec.native.address_option, address_variable), environment);
+  }
+  environment.err << call.warning << (call.cluster.must_be_shown ? std::exchange(call.cluster.origin, "") : "");
+  return tool.run(call.parsed, environment);
+}
+
+// `environment` has the reporter of this run, which says how the arguments are read.
+int parse_and_run(const Tool& tool, std::span<const std::string> arguments, Environment& environment) {
+  const ToolSpec spec = tool.spec();
+  const Reporter& reporter = *environment.reporter;
+  Call call = parse(spec, arguments, environment.reporter, environment.files, Variables::of_this_process());
+  int exit_code = reporter.exit_code(run_call(tool, spec, call, environment));
+  // A node's exit code is about its data, not about its log. The tool behind run-class has been through here.
+  if (call.ending || !(runs_node(tool) || tool.run == run_class)) exit_code = flush_output(exit_code, environment);
+  if (exit_code != 0) environment.err << (reporter.has_usage_error() ? usage::help_pointer(tool) : call.cluster.origin);
   return exit_code;
 }
 
-int run_by_own_name(const Tool& tool, std::span<const std::string> arguments, Environment& environment) {
-  const usage::PreparedCall call = usage::prepare_call(tool, arguments, usage::Variables::of_this_process());
-  if (call.exit_code) return flush_output(end_with(*call.exit_code, call.message, environment), environment);
-  if (tool.run == run_class) return tool.run(call.arguments, environment);  // it runs a tool under its script's name
-  if (!call.error_without_default_cluster.empty() && !usage::default_address_accepts()) return end_with(1, call.error_without_default_cluster, environment);
-  environment.err << call.notice;
-  return run_prepared(tool, call, environment);
+int run_as_script(const Tool& tool, std::span<const std::string> arguments, const Environment& outer) {
+  Environment environment{outer.files, outer.clock, outer.entropy, outer.out, outer.err};
+  return parse_and_run(tool, arguments, environment);
+}
+
+// The log of a node escapes its own lines, and run-class runs a tool under its script's name.
+int run_by_own_name(const Tool& tool, std::span<const std::string> arguments, const Environment& outer) {
+  const bool escapes = !runs_node(tool) && tool.run != run_class;
+  const bool escapes_out = escapes && &outer.out == &std::cout && ::isatty(STDOUT_FILENO);
+  const bool escapes_err = escapes && &outer.err == &std::cerr && ::isatty(STDERR_FILENO);
+  usage::EscapingStream out(outer.out), err(outer.err);
+  Environment environment{outer.files, outer.clock, outer.entropy, escapes_out ? out : outer.out, escapes_err ? err : outer.err,
+                          std::make_shared<Reporter>(tool.name, escapes_out)};
+  return parse_and_run(tool, arguments, environment);
 }
 
 // `castellan help [TOOL [COMMAND]]`
@@ -157,8 +173,14 @@ const Tool* find_tool(std::string_view name) {
   return nullptr;
 }
 
+int run_tool(std::string_view name, std::span<const std::string> arguments, Environment& environment) {
+  const Tool* tool = find_tool(name);
+  CHECK(tool != nullptr, "there is no tool {}", name);
+  return parse_and_run(*tool, arguments, environment);
+}
+
 int run(std::string_view program, std::span<const std::string> arguments, Environment& environment) {
-  if (const Tool* tool = find_tool(program)) return run_to_the_end(*tool, arguments, environment);
+  if (const Tool* tool = find_tool(program)) return run_as_script(*tool, arguments, environment);
   if (arguments.empty()) return end_with(1, usage::program_help(), environment);
   std::string_view command = arguments.front();
   if (command == "--help" || command == "-h" || command == "help") return run_help(arguments.subspan(1), environment);
@@ -175,7 +197,7 @@ int run(std::string_view program, std::span<const std::string> arguments, Enviro
   }
   const Tool* tool = find_tool(command);
   if (!tool) return end_with(1, usage::unknown_tool_message(command), environment);
-  return (command == tool->name ? run_by_own_name : run_to_the_end)(*tool, arguments.subspan(1), environment);
+  return (command == tool->name ? run_by_own_name : run_as_script)(*tool, arguments.subspan(1), environment);
 }
 
 }  // namespace castellan::cli

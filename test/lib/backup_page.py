@@ -15,7 +15,7 @@ from lib.guide import Guide
 from lib.quorum import Controller
 from lib.shell import Shell
 
-TOOLS = ("topics", "metadata-quorum", "transactions", "get-offsets", "consumer-groups")
+TOOLS = ("topics", "metadata-quorum", "get-offsets", "consumer-groups")
 
 
 class BackupPage(Shell):
@@ -50,9 +50,7 @@ class BackupPage(Shell):
         self.run(self.page.next("describe --status"))
         start([node for node in self.nodes if node not in majority])
         self.run(self.page.next("--under-replicated-partitions"))
-        self.run(self.page.next("forceTerminateTransaction"))
-        aborted = self.run(self.page.next("find-hanging"))
-        self.run(self.page.next("describe-producers"))
+        aborted = self.run(self.page.next("transactions repair"))
         self.run(self.page.next("--reset-offsets"))
         self.page.assert_finished()
         return re.findall(r"(?m)^Aborting .* of (\S+)$", aborted)

@@ -62,7 +62,7 @@ def bring_back(other: Node, leader: Node) -> None:
         PAGE.run("other.properties --from-offset", values)
         other.start(wait=False)
     address = f"127.0.0.1:{leader.controller_port}"
-    PAGE.run("other.properties add-controller", {"HOST:PORT": address, "other.properties": other.write_properties()})
+    PAGE.run("add OTHER_ID", {"HOST:PORT": address, "OTHER_ID": other.properties["node.id"]})
 
 
 def join_later(node: Node) -> str:

@@ -11,6 +11,7 @@
 #include "broker/client_metrics/client_metrics.h"
 #include "protocol/wire/messages/api_versions_request.h"
 #include "protocol/wire/messages/api_versions_response.h"
+#include "protocol/wire/operator_tags.h"
 
 namespace castellan::broker {
 
@@ -47,6 +48,7 @@ void handle_api_versions(Broker& broker, RequestPtr request, wire::ApiVersionsRe
     }
     if (request->version() >= 3) {
       broker.client_metrics().on_software(request->connection(), body.client_software_name, body.client_software_version);
+      wire::add_release_if_asked(body.unknown_tagged_fields, response.unknown_tagged_fields);
       const auto& kraft_version = broker.options().kraft_version;
       add_features(broker.static_server(), broker.image(), kraft_version ? kraft_version() : int16_t{0}, request->version(), response);
     }

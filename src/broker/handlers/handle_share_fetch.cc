@@ -121,6 +121,8 @@ void reply_to_share_member(Broker& broker, Request& request, const share::Sessio
   name_leaders(MetadataView{broker.image(), request.listener()}, leaders, no_node, response.node_endpoints);
   // Records that are acquired go out beyond a quota too: held back, each would have lost a delivery attempt.
   response.throttle_time_ms = throttle(request);
+  // A response that is dropped would count as a delivery of its records.
+  if (MemoryClaim* claim = request.memory()) claim->insist();
   reply(request, response);
 }
 

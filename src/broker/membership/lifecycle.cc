@@ -259,6 +259,7 @@ std::string Lifecycle::not_ready_because() const {
     case State::unfencing:
       return why("the broker is fenced: the controller has not let it take part yet");
     case State::running:
+      if (was_ready_ && broker_.image().cluster.broker(broker_.node_id()) == nullptr) return "the broker was unregistered. Restart it";
       return ready_ ? "the broker's metadata does not show it as unfenced yet" : "";
     case State::leaving:
     case State::left:

@@ -93,7 +93,7 @@ Result<BatchRange> read_batch_range(log::Log& log, const share::SharePartition& 
   return stretch;
 }
 
-Result<wire::Records> BatchRange::records_of(std::span<const share::Acquired> acquired) const {
+Result<wire::Records> BatchRange::records_of(std::span<const share::Acquired> acquired, bool may_copy) const {
   const auto holding = [&](int64_t offset) {
     return static_cast<size_t>(std::ranges::lower_bound(batches, offset, {}, &share::LogBatch::last_offset) -
                                batches.begin());
@@ -101,7 +101,7 @@ Result<wire::Records> BatchRange::records_of(std::span<const share::Acquired> ac
   log::FetchData part = data;
   part.position = positions[holding(acquired.front().first_offset)];
   part.length = static_cast<uint32_t>(positions[holding(acquired.back().last_offset) + 1] - part.position);
-  return store::sendable(part);
+  return store::sendable(part, may_copy);
 }
 
 }  // namespace castellan::share_fetch

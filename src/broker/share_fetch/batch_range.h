@@ -25,7 +25,7 @@ struct BatchRange {
 
   int64_t bytes() const { return batches.empty() ? 0 : static_cast<int64_t>(positions.back() - positions.front()); }
   // The batches from the first to the last of `acquired`, which is not empty.
-  Result<wire::Records> records_of(std::span<const share::Acquired> acquired) const;
+  Result<wire::Records> records_of(std::span<const share::Acquired> acquired, bool may_copy = true) const;
 };
 
 struct BatchRangeLimits {

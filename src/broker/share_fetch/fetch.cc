@@ -180,13 +180,17 @@ class WaitingShareFetch : public store::Waiting {
   }
 
   bool acquire() {
+    // A client that reads slowly holds these bytes. Later records are sent from their files.
+    constexpr size_t max_copied_bytes = 256 << 10;
+    size_t response_bytes = 0;
     share::Demand demand = limits_.demand;
     for (Target& target : targets_) {
       const SharePartitionLeaderPtr queue = target.queue.lock();
       if (target.error || target.stretch->batches.empty() || !queue || !queue->partition()) continue;
       auto acquired = queue->acquire(demand, target.stretch->batches);
       if (acquired.empty()) continue;
-      auto records = target.stretch->records_of(acquired);
+      auto records = target.stretch->records_of(acquired, response_bytes < max_copied_bytes);
+      if (records) response_bytes += records->size();
       if (!records) {
         on_read_error(target, records.error());
         continue;

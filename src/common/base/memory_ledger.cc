@@ -21,10 +21,11 @@ size_t MemoryLedger::held_by(std::string_view owner) const {
 size_t MemoryLedger::used_beyond_reserve() const { return used_ - std::min(held_by(cluster_owner), reserve_bytes_); }
 
 bool MemoryLedger::fits_share(const Change& change, size_t used) const {
-  constexpr size_t small_share = 4;
+  // A holder may have more than a newcomer, so that one of many complete frames can always be handled.
+  const size_t share = change.before > 0 ? 8 : 4;
   const size_t growth = change.after - change.before;
   const size_t remaining = total_bytes_ - std::min(used + growth, total_bytes_);
-  return (held_by(change.owner) + growth) / (change.after <= small_bytes ? small_share : 1) <= remaining;
+  return (held_by(change.owner) + growth) / share <= remaining && change.after <= remaining;
 }
 
 bool MemoryLedger::fits(const Change& change, size_t promised) const {

@@ -4,11 +4,11 @@
 // The rule of the pool of request memory: who holds how much, and who gets memory next
 // (doc/internals/decisions/0010-request-memory.md).
 //
-//  - The claims of one owner hold at most as much as remains free, or four times that if they are small.
+//  - One claim holds at most as much as remains free, and those of one owner four times that. A claim that grows may
+//    bring its owner to eight times that.
 //  - The cluster's own requests have a reserve that no client gets, and may use all else.
 //  - Waiters are served in this order: the cluster's, those that hold memory already, the rest by arrival. A waiter
-//  keeps
-//    the later ones of its owner back, and counts as served for those of other owners.
+//    keeps the later ones of its owner back, and counts as served for those of other owners.
 //
 // Pure. memory_pool.h adds the lock.
 
@@ -23,8 +23,6 @@ namespace castellan {
 
 class MemoryLedger {
  public:
-  // A claim of this size is small. It holds a Produce request of a client with default settings.
-  static constexpr size_t small_bytes = 2 << 20;
   static constexpr std::string_view cluster_owner = "The cluster";
 
   // One claim of `owner` goes from `before` to `after` bytes.

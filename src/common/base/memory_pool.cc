@@ -44,8 +44,9 @@ Result<void> MemoryClaim::grow(size_t bytes) {
   if (pool_ && bytes > pool_->request_limit()) return refuse(bytes);
   if (pool_ && counted_bytes(bytes) > 0) {
     MemoryPool::Lock lock(pool_->mutex_);
-    if (!insists_ && !pool_->ledger_.fits(change_to(bytes))) {
-      ++pool_->shortages_;
+    const bool fits = pool_->ledger_.fits(change_to(bytes));
+    if (!fits) ++pool_->shortages_;
+    if (!fits && !insists_) {
       lock.unlock();
       return refuse(bytes);
     }

@@ -30,7 +30,6 @@ class MemoryPool {
  public:
   // A claim of this size is not counted, so most requests take no lock. The number of connections bounds their sum.
   static constexpr size_t uncounted_bytes = 64 << 10;
-  static constexpr size_t small_bytes = MemoryLedger::small_bytes;
 
   // One claim holds at most `request_bytes`, and at most half of `total_bytes`. The reserve comes in addition.
   explicit MemoryPool(size_t total_bytes, size_t request_bytes = SIZE_MAX, size_t reserve_bytes = 0)

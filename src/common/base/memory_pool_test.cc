@@ -39,7 +39,7 @@ TEST_F(RequestMemory, a_large_request_leaves_room_for_small_ones_and_for_other_o
   const auto second = MemoryClaim(pool, alice).grow_to(3 * mib);
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().cause, Cause::busy);
-  EXPECT_TRUE(MemoryClaim(pool, alice).grow_to(MemoryPool::small_bytes));
+  EXPECT_TRUE(MemoryClaim(pool, alice).grow_to(2 << 20));
   EXPECT_TRUE(MemoryClaim(pool, bob).grow_to(10 * mib));
   large.set(0);
   EXPECT_TRUE(MemoryClaim(pool, alice).grow_to(3 * mib));

@@ -248,7 +248,8 @@ Result<void> ServerConfig::check_supported() const {
   }
   for (const char* policy : {"create.topic.policy.class.name", "alter.config.policy.class.name", "client.quota.callback.class"}) {
     if (differs_from_default(*this, *find_key(Scope::broker, policy))) {
-      return refuse(policy, "a Java class cannot be run here, so what it forbids would be allowed", "Remove the key");
+      return refuse(policy, "a Java class cannot be run here, so what it forbids would be allowed",
+                    std::string_view(policy).contains("policy") ? "Remove the key. The settings castellan.policy.* have the common rules" : "Remove the key");
     }
   }
   return {};

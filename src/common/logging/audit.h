@@ -28,8 +28,9 @@ struct AuditEvent {
   std::string_view operation;
   std::string_view resource_type;
   std::string_view resource;
-  bool is_in_node_log = false;  // another logger reports the same event
-  bool is_frequent = false;     // a change that a client can repeat with every request
+  int64_t metadata_offset = -1;  // of the record with a controller's change
+  bool is_in_node_log = false;   // another logger reports the same event
+  bool is_frequent = false;      // a change that a client can repeat with every request
 };
 
 using AuditOutput = std::function<void(const AuditEvent&)>;

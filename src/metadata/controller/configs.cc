@@ -10,6 +10,7 @@
 #include "common/base/parse_number.h"
 #include "common/config/min_isr.h"
 #include "common/config/table.h"
+#include "metadata/controller/topic_policy.h"
 #include "metadata/controller/topics.h"
 #include "metadata/controller/topics.h"
 #include "metadata/controller/catalog_protection.h"
@@ -92,7 +93,10 @@ Result<MetadataRecords> alter(const Context& context, const Alteration& alterati
   const std::vector<std::string> touched = keys_of(alteration.changes);
   TRY_VOID(check_change_allowed(context, resource, before, after, touched));
   TRY_VOID(check_exists(context, resource));
-  if (resource.type == ResourceType::TOPIC) TRY_VOID(check_catalog_settings(context, resource.name, before, after));
+  if (resource.type == ResourceType::TOPIC) {
+    TRY_VOID(check_catalog_settings(context, resource.name, before, after));
+    TRY_VOID(topic_policy(context).check_settings(resource.name, &before, after));
+  }
   MetadataRecords records;
   append_config_records(context, resource, before, after, records, touched);
   return records;

@@ -31,6 +31,7 @@ class SlicedChanges;
 class SpareRecords;
 class TokenIndex;
 class TopicDefaults;
+class TopicPolicy;
 class UncleanRecovery;
 
 // What this controller was started with. All controllers of a cluster should agree on `server`, or answers change with a
@@ -83,6 +84,7 @@ struct Context {
 
   // What this request may still change of topics; none: without limit.
   MutationQuota* mutations = nullptr;
+  mutable std::shared_ptr<const TopicPolicy> policy = nullptr;  // made at its first use, by topic_policy()
 
   Result<void> charge_mutations(size_t partitions) const { return mutations == nullptr ? Result<void>{} : mutations->charge(partitions); }
   bool may_be_fetching(NodeId node) const { return is_fetching == nullptr || (*is_fetching)(node); }

@@ -5,6 +5,7 @@
 
 #include "metadata/controller/new_partitions.h"
 #include "metadata/controller/replication_factor.h"
+#include "metadata/controller/topic_policy.h"
 #include "metadata/controller/topics.h"
 #include "metadata/image/snapshot.h"
 #include "protocol/wire/messages/create_partitions_request.h"
@@ -59,6 +60,7 @@ Result<MetadataRecords> add_partitions(const Context& context, const GrowingTopi
     return fail(ErrorCode::INVALID_PARTITIONS, "The topic {} currently has {} partition(s); {} would not be an increase.", topic.name, current, topic.count);
   }
   TRY_VOID(check_folder_name(topic));
+  TRY_VOID(topic_policy(context).check_partitions(topic.name, current, topic.count));
   const int32_t additional = topic.count - current;
   if (topic.assignments && topic.assignments->size() != static_cast<size_t>(additional)) {
     return fail(ErrorCode::INVALID_REPLICA_ASSIGNMENT, "Attempted to add {} additional partition(s), but only {} assignment(s) were specified.", additional,
@@ -107,7 +109,6 @@ ControllerResult create_partitions(const Context& context, const wire::CreatePar
       answer(topic.name, records.error());
       continue;
     }
-    result.notes.push_back(fmt::format("{} {} partition(s) to topic {}", request.validate_only ? "Could add" : "Adding", records->size(), topic.name));
     std::ranges::move(*records, std::back_inserter(result.records));
     answer(topic.name, {ErrorCode::NONE, {}});
   }

@@ -11,6 +11,7 @@
 #include "metadata/controller/new_partitions.h"
 #include "metadata/controller/spare_records.h"
 #include "metadata/controller/topic_defaults.h"
+#include "metadata/controller/topic_policy.h"
 #include "metadata/controller/topics.h"
 #include "metadata/image/snapshot.h"
 #include "protocol/wire/messages/create_topics_request.h"
@@ -172,6 +173,10 @@ Result<TopicResult> create_topic(const Context& context, const NewTopic& topic, 
     image::set_partition_record(records.back(), {id, partitions++}, partition, context.metadata_version(), context.elr_enabled());
     replication_factor = static_cast<int16_t>(partition.replicas.size());
   }));
+  const TopicPolicy& policy = topic_policy(context);
+  TRY_VOID(policy.check_partitions(topic.name, std::nullopt, partitions));
+  TRY_VOID(policy.check_replication_factor(topic.name, std::nullopt, replication_factor));
+  TRY_VOID(policy.check_settings(topic.name, nullptr, settings));
   TRY_VOID(context.charge_mutations(static_cast<size_t>(partitions)));
   TopicResult result;
   result.name = topic.name;
@@ -255,12 +260,6 @@ ControllerResult create_topics(const Context& context, const wire::CreateTopicsR
     auto created = create_topic(context, topic, result.records);
     if (!created) result.records.resize(before);
     if (created) {
-      // The answer has the number only for who may describe the topic's settings.
-      const auto partitions = std::ranges::count_if(std::span(result.records).subspan(before), [](const MetadataRecord& record) {
-        return std::holds_alternative<wire::PartitionRecord>(record.message);
-      });
-      result.notes.push_back(fmt::format("{} topic {} with {} partition(s), id {}", request.validate_only ? "Could create" : "Creating", topic.name,
-                                         partitions, created->topic_id));
       response.topics.push_back(std::move(*created));
     } else {
       if (++refusals <= logged_refusals_max) result.notes.push_back(fmt::format("Topic {:.300} is not created: {:.1000}", topic.name, created.error().message));

@@ -5,6 +5,7 @@
 
 #include "metadata/controller/catalog_protection.h"
 #include "metadata/controller/sliced_change.h"
+#include "metadata/controller/topic_policy.h"
 #include "metadata/controller/topics.h"
 #include "protocol/wire/messages/delete_topics_request.h"
 #include "protocol/wire/messages/delete_topics_response.h"
@@ -111,7 +112,6 @@ ControllerResult begin_deletion(const Context& context, std::vector<TopicId> top
       wire::RemoveTopicRecord record;
       record.topic_id = topic->id.value;
       add(result.records, std::move(record));
-      result.notes.push_back(fmt::format("Deleting topic {}, id {}", topic->name, topic->id));
     }
     if (next < topics.size()) return false;
     result.reply = Reply::of(std::move(response));
@@ -145,8 +145,10 @@ ControllerResult delete_topics(const Context& context, const wire::DeleteTopicsR
       deletion.answer(name, id.value, error_of(ErrorCode::POLICY_VIOLATION));
       continue;
     }
-    if (const auto unused = check_catalog_deletion(context, name); !unused) {
-      deletion.answer(name, id.value, unused.error());
+    auto allowed = topic_policy(context).check_deletion(name);
+    if (allowed) allowed = check_catalog_deletion(context, name);
+    if (!allowed) {
+      deletion.answer(name, id.value, allowed.error());
       continue;
     }
     if (const auto charged = context.charge_mutations(context.image.topics.topic(id)->partitions.size()); !charged) {

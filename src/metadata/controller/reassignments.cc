@@ -12,6 +12,7 @@
 #include "common/config/min_isr.h"
 #include "metadata/controller/new_partitions.h"
 #include "metadata/controller/replicas.h"
+#include "metadata/controller/topic_policy.h"
 #include "metadata/controller/unclean_recovery.h"
 #include "metadata/controller/topics.h"
 #include "protocol/wire/messages/alter_partition_reassignments_request.h"
@@ -76,6 +77,7 @@ Changed reassign(const Context& context, const image::Topic& topic, const Partit
                  bool allow_factor_change) {
   TRY_VOID(validate_assignment(context, replicas, std::nullopt));
   if (!allow_factor_change) TRY_VOID(check_same_factor(now, replicas.size()));
+  else TRY_VOID(topic_policy(context).check_replication_factor(topic.name, std::ssize(now.replicas) - std::ssize(now.removing), std::ssize(replicas)));
   Reassignment plan = reassignment_to(start_of_reassignment(context, topic, now, node_ids(replicas)), node_ids(replicas));
   PartitionTarget target(now);
   target.replicas = std::move(plan.replicas);

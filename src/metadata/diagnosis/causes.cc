@@ -207,7 +207,8 @@ std::optional<Explanation> broker_fault(const Cluster& cluster, NodeId id) {
           id, reason::broker_unlisted,
           fmt::format("The cluster does not list broker {}: it is stopped or unregistered, or has no listener {}.", id,
                       cluster.listener),
-          "If it is running, add that listener to it. Otherwise start it, or move its replicas to other brokers."};
+          "If it was unregistered, restart it. If it is running without that listener, add the listener. Otherwise "
+          "start it, or move its replicas to other brokers."};
   }
   return std::nullopt;
 }

@@ -42,4 +42,12 @@ EncodedRecords::EncodedRecords(std::span<const MetadataRecord> records) {
   bytes_ = writer.take_bytes();
 }
 
+void EncodedRecords::replace_first(const MetadataRecord& record) {
+  const Bytes value = encode_metadata_record(record);
+  const size_t old_size = ends_.at(0);
+  bytes_.erase(bytes_.begin(), bytes_.begin() + static_cast<ptrdiff_t>(old_size));
+  bytes_.insert(bytes_.begin(), value.begin(), value.end());
+  for (size_t& end : ends_) end = end - old_size + value.size();
+}
+
 }  // namespace castellan::image

@@ -52,6 +52,7 @@ class EncodedRecords {
   EncodedRecords() = default;
   explicit EncodedRecords(std::span<const MetadataRecord> records);
 
+  void replace_first(const MetadataRecord& record);
   size_t count() const { return ends_.size(); }
   BytesView value(size_t index) const { return BytesView(bytes_).subspan(begin(index), ends_[index] - begin(index)); }
 

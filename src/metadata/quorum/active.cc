@@ -10,6 +10,7 @@
 #include "common/logging/audit.h"
 #include "metadata/controller/change_notes.h"
 #include "metadata/image/metadata_record.h"
+#include "metadata/quorum/authors.h"
 #include "metadata/quorum/metadata_loop.h"
 #include "protocol/record/builder.h"
 #include "protocol/wire/api.h"
@@ -24,6 +25,8 @@ constexpr size_t burst_bytes_max = 256 << 10;
 // Small enough that followers apply one batch while the next is on its way.
 constexpr size_t transaction_batch_bytes_max = 1 << 20;
 constexpr std::chrono::milliseconds postponed_retry_interval{50};
+// The author is added to records that have been found to fit into a batch. The batch's overhead has room for it.
+constexpr size_t author_bytes_max = 4 << 10;
 
 }  // namespace
 
@@ -179,19 +182,20 @@ void MetadataLoop::log_decision(const Work& work, const image::Image& before, co
   const bool is_administrative = controller::is_administrative(work.decoded.api);
   // The requester comes first, where no text of the request can displace it.
   const std::string prefix = is_administrative ? config::requester_text(work.request.principal, work.request.client_host) + ": " : "";
-  const auto log_change = [&](const std::string& note) {
-    print_controller_(logging::Level::info, prefix + note);
+  const auto log_change = [&](const controller::ChangeNote& note) {
+    print_controller_(logging::Level::info, prefix + note.text);
     if (!is_administrative) return;
-    logging::record_audit_event({.principal = work.request.principal, .address = work.request.client_host, .message = note,
-                                 .api = wire::find_api(work.decoded.api)->name, .is_in_node_log = true});
+    logging::record_audit_event({.principal = work.request.principal, .address = work.request.client_host, .message = note.text,
+                                 .api = wire::find_api(work.decoded.api)->name, .resource_type = note.resource_type, .resource = note.resource,
+                                 .metadata_offset = tip_end().value + static_cast<int64_t>(note.record), .is_in_node_log = true});
   };
   for (const std::string& note : result.notes) {
-    if (!result.records.empty() || result.rest) log_change(note);
+    if (!result.records.empty() || result.rest) log_change({.text = note});
     else if (refusals_.is_news(now().monotonic, note)) print_controller_(logging::Level::info, prefix + note);
   }
+  if (!is_administrative) return;
   // A line for each partition of each slice would flood the log.
-  if (!is_administrative || result.rest) return;
-  for (const std::string& note : controller::change_notes(before, result.records)) log_change(note);
+  for (const auto& note : controller::change_notes(before, result.records, !result.rest)) log_change(note);
 }
 
 void MetadataLoop::ask_quorum_to_upgrade(WorkPtr work, int16_t level, bool validate_only) {
@@ -215,6 +219,7 @@ void MetadataLoop::ask_quorum_for_fetchers(WorkPtr work) {
 }
 
 void MetadataLoop::append(controller::ControllerResult result, WorkPtr work) {
+  if (work) add_author(work->request, result);
   if (result.rest && work && !result.reply.info) {
     work->is_sliced = true;
     sliced_.emplace_back(result.rest.get(), std::exchange(work, nullptr));
@@ -242,7 +247,7 @@ void MetadataLoop::append_records(controller::ControllerResult result, WorkPtr w
   while (begin < count) {
     const bool in_transaction = begin < final_batch && final_batch < count;
     const size_t limit = in_transaction ? final_batch : count;
-    const size_t bytes_max = in_transaction ? transaction_batch_bytes_max : controller::batch_bytes_max;
+    const size_t bytes_max = in_transaction ? transaction_batch_bytes_max : controller::batch_bytes_max + author_bytes_max;
     size_t end = begin, bytes = 0;
     while (end < limit && (end == begin || bytes + size(end) <= bytes_max)) bytes += size(end++);
     CHECK(!result.atomic || (begin == 0 && end == count), "{} records that belong together do not fit into a batch", count);

@@ -43,14 +43,14 @@ class ChangeLister {
 
   // The controller's notes hide secrets. Any other record is shown by its type alone.
   ListedChange describe(const auto& /*message*/, const Record& record) const {
-    const auto notes = controller::change_notes(running_, {record});
-    return {.text = notes.empty() ? std::string(image::record_name(record)) : notes.front()};
+    const auto notes = controller::change_notes(running_, {&record, 1});
+    return {.text = notes.empty() ? std::string(image::record_name(record)) : notes.front().text};
   }
   ListedChange describe(const wire::ConfigRecord& setting, const Record& record) const {
     const config::ConfigMap& values = running_.configs.of({setting.resource_type, setting.resource_name});
     const auto found = values.find(setting.name);
     if (found == values.end() ? !setting.value : setting.value == found->second) return {};
-    return {.text = controller::change_notes(running_, {record}).front()};
+    return {.text = controller::change_notes(running_, {&record, 1}).front().text};
   }
   ListedChange describe(const wire::FeatureLevelRecord& feature, const Record& /*record*/) const {
     if (running_.features.level(feature.name) == feature.feature_level) return {};

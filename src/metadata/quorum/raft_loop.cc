@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "common/base/planted_fault.h"
+#include "metadata/quorum/authors.h"
 #include "metadata/raft/rpc.h"
 #include "metadata/raft/text.h"
 
@@ -58,6 +59,9 @@ void RaftLoop::post_request(MetadataRequest request, MetadataNode::Reply reply) 
     if (!core_ || shut_down_ || failed_) return reply(fail(ErrorCode::NOT_LEADER_OR_FOLLOWER, "the quorum's replica is not running"));
     auto body = raft::decode_request(request.api_key, request.api_version, request.body);
     if (!body) return reply(unexpected(body.error()));
+    std::visit([&](auto& change) {
+      if constexpr (requires { change.author; }) change.author = author_of(request);
+    }, *body);
     note_fetch(*body);
     const uint64_t token = ++last_token_;
     callers_.emplace(token, Caller{request.api_key, request.api_version, std::move(reply)});

@@ -211,6 +211,7 @@ TEST_F(Rebuilding, the_rebuilt_log_has_the_sources_changes_and_trusts_no_isr_or_
   EXPECT_EQ(image.topics.partition("orders", 0)->leader(), no_node);
   EXPECT_GE(image.topics.partition("orders", 0)->leader_epoch().value, 10'000);
   EXPECT_EQ(image.topics.partition("orders", 1)->leader(), NodeId{1}) << "an only replica has nothing to wait for";
+  EXPECT_GE(image.topics.partition("orders", 1)->leader_epoch().value, 10'000) << "a replica may be added later";
 
   store(1, common);
   options.keeps_isr = true;

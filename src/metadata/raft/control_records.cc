@@ -63,7 +63,9 @@ Bytes encode_control_batch(Offset base, Epoch epoch, WallTime time, const Contro
     encoded.push_back({record::ControlType::kraft_version, record::encode_control_value(message)});
   }
   if (records.voters) {
-    encoded.push_back({record::ControlType::kraft_voters, record::encode_control_value(voters_to_wire(*records.voters))});
+    wire::VotersRecord message = voters_to_wire(*records.voters);
+    if (records.author) message.unknown_tagged_fields.push_back(wire::encode_author(*records.author));
+    encoded.push_back({record::ControlType::kraft_voters, record::encode_control_value(message)});
   }
   return record::control_batch({.base_offset = base.value, .leader_epoch = epoch.value}, time.milliseconds, encoded);
 }
@@ -96,6 +98,7 @@ Result<ControlRecords> decode_control_batch(const record::BatchView& batch) {
         TRY_VOID(record::decode_control_value(message, value));
         TRY(auto voters, voters_from_wire(message));
         records.voters = std::move(voters);
+        records.author = wire::decode_author(message.unknown_tagged_fields);
         records.voters_offset = Offset{record.offset};
         break;
       }

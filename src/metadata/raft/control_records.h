@@ -13,6 +13,7 @@
 #include "common/base/result.h"
 #include "common/base/time.h"
 #include "metadata/raft/voters.h"
+#include "protocol/wire/author.h"
 
 namespace castellan::wire {
 struct VotersRecord;
@@ -37,6 +38,7 @@ struct ControlRecords {
   std::optional<LeaderChange> leader_change;
   std::optional<int16_t> kraft_version;
   std::optional<VoterSet> voters;
+  std::optional<wire::Author> author;  // of the request that has changed the voters
   // Where they lie, in a batch that was read.
   std::optional<Offset> kraft_version_offset;
   std::optional<Offset> voters_offset;

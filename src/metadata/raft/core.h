@@ -145,6 +145,7 @@ class Core {
   void on_fetch_snapshot(uint64_t token, const std::string& listener, const FetchSnapshotRequest& request);
   void on_describe_quorum(uint64_t token, const DescribeQuorumRequest& request);
   void on_add_voter(uint64_t token, const AddVoterRequest& request);
+  void transfer_leadership(uint64_t token, NodeId successor);
   void on_remove_voter(uint64_t token, const RemoveVoterRequest& request);
   void on_update_voter(uint64_t token, const std::string& listener, const UpdateVoterRequest& request);
   void on_upgrade_kraft_version(const UpgradeKRaftVersion& upgrade);
@@ -275,6 +276,7 @@ class Core {
     Voter voter;
     bool answered = false;
     bool ack_when_committed = true;
+    std::optional<wire::Author> author;
     std::optional<Offset> offset;  // of its Voters record, once appended
     uint64_t probe = 0;
     MonotonicTime begun;

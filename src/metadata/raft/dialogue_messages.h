@@ -64,7 +64,7 @@ inline Request request_of(const Command& command, uint64_t token, Epoch now) {
     Voter voter = voter_of(static_cast<int>(command.number("voter", 0)), true);
     voter.key = key_of(command, "voter");
     if (command.says("no-endpoint")) voter.endpoints.clear();
-    request.body = AddVoterRequest{head, voter, !command.says("no-wait")};
+    request.body = AddVoterRequest{head, voter, !command.says("no-wait"), command.says("leads")};
   } else if (command.name == "remove-voter") {
     request.body = RemoveVoterRequest{head, key_of(command, "voter")};
   } else if (command.name == "update-voter") {

@@ -19,6 +19,7 @@
 #include "common/base/time.h"
 #include "metadata/raft/types.h"
 #include "metadata/raft/voters.h"
+#include "protocol/wire/author.h"
 
 namespace castellan::raft {
 
@@ -100,11 +101,14 @@ struct AddVoterRequest {
   RequestHead head;
   Voter voter;  // the version range is the leader's to find out
   bool ack_when_committed = true;
+  bool transfers_leadership = false;  // It is a voter already, and shall lead. Only its node id counts.
+  std::optional<wire::Author> author = {};
 };
 
 struct RemoveVoterRequest {
   RequestHead head;
   ReplicaKey voter;
+  std::optional<wire::Author> author = {};
 };
 
 struct UpdateVoterRequest {

@@ -55,6 +55,8 @@ class Progress {
   std::vector<NodeId> silent_in(const VoterSet& set, MonotonicTime now) const;
   // All voters but the leader, longest log first: who should lead next.
   std::vector<ReplicaKey> successors() const;
+  // Returns how far a voter has the log, if it has fetched in this epoch.
+  std::optional<Offset> end_of(NodeId voter) const { return voters_.at(voter).end; }
   // Has been caught up once, and has fetched within the last hour.
   bool observer_caught_up(ReplicaKey replica, MonotonicTime now) const;
   void forget_silent_observers(MonotonicTime now);

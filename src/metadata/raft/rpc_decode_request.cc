@@ -15,6 +15,7 @@
 #include "protocol/wire/messages/remove_raft_voter_request.h"
 #include "protocol/wire/messages/update_raft_voter_request.h"
 #include "protocol/wire/messages/vote_request.h"
+#include "protocol/wire/operator_tags.h"
 
 namespace castellan::raft {
 namespace {
@@ -148,7 +149,8 @@ RequestBody flat(const wire::DescribeQuorumRequest& in) {
 
 RequestBody flat(const wire::AddRaftVoterRequest& in) {
   Voter voter{.key = key_of(in.voter_id, in.voter_directory_id), .endpoints = endpoints_of(in.listeners), .kraft_version = {}};
-  return AddVoterRequest{{.cluster_id = in.cluster_id, .target = {}}, std::move(voter), in.ack_when_committed};
+  return AddVoterRequest{{.cluster_id = in.cluster_id, .target = {}}, std::move(voter), in.ack_when_committed,
+                         wire::has_tag(in.unknown_tagged_fields, wire::leadership_transfer_tag)};
 }
 
 RequestBody flat(const wire::RemoveRaftVoterRequest& in) {

@@ -72,6 +72,7 @@ void Core::on_add_voter(uint64_t token, const AddVoterRequest& request) {
   if (auto obstacle = voter_change_obstacle(request.head)) return reply(token, refusal(obstacle->code, obstacle->message));
   if (const ErrorCode error = leader_request_error(std::nullopt); error != ErrorCode::NONE) return reply(token, refusal(error, who_leads()));
   const ReplicaKey key = request.voter.key;
+  if (request.transfers_leadership) return transfer_leadership(token, key.id);
   if (key.id.value < 0 || !key.has_directory()) {
     return reply(token, refusal(ErrorCode::INVALID_REQUEST, fmt::format("Voter {} is not a node id with a directory id.", key)));
   }
@@ -91,7 +92,7 @@ void Core::on_add_voter(uint64_t token, const AddVoterRequest& request) {
   if (set->find(key.id)) {
     return reply(token, refusal(ErrorCode::DUPLICATE_VOTER, fmt::format("The voter id for {} is already in the set of voters.", key)));
   }
-  probe_voter({.kind = VoterChange::Kind::add, .token = token, .voter = request.voter, .ack_when_committed = request.ack_when_committed});
+  probe_voter({.kind = VoterChange::Kind::add, .token = token, .voter = request.voter, .ack_when_committed = request.ack_when_committed, .author = request.author});
 }
 
 void Core::on_remove_voter(uint64_t token, const RemoveVoterRequest& request) {
@@ -123,7 +124,7 @@ void Core::on_remove_voter(uint64_t token, const RemoveVoterRequest& request) {
   }
   voter_change_ = VoterChange{.kind = VoterChange::Kind::remove, .token = token, .voter = {.key = request.voter}, .deadline = now_.monotonic + config_.request_timeout};
   voter_change_->offset = next_offset();
-  propose_control({.voters = std::move(changed)});
+  propose_control({.voters = std::move(changed), .author = request.author});
 }
 
 void Core::on_update_voter(uint64_t token, const std::string& listener, const UpdateVoterRequest& request) {
@@ -205,7 +206,7 @@ void Core::on_api_versions_response(NodeId from, const ApiVersionsResponse& resp
   if (change.kind == VoterChange::Kind::update || !change.ack_when_committed) {
     answer_voter_change(change, ErrorCode::NONE, "");
   }
-  propose_control({.voters = std::move(changed)});
+  propose_control({.voters = std::move(changed), .author = change.author});
 }
 
 // The records are proposed before the answer, so what the upper layer proposes after it lies behind them and commits after them.

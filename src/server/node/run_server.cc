@@ -4,6 +4,7 @@
 #include "server/node/run_server.h"
 
 #include <malloc.h>
+#include <pthread.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -31,6 +32,14 @@ bool report_readiness(const Server& server, ServiceManager& manager, StopSignals
 
 }  // namespace
 
+// A limit on data counts the whole stack of each thread, by default 8 MiB. The JVM has 1 MiB too.
+static void use_small_thread_stacks() {
+  pthread_attr_t attributes;
+  if (::pthread_getattr_default_np(&attributes) != 0) return;
+  if (::pthread_attr_setstacksize(&attributes, 1 << 20) == 0) ::pthread_setattr_default_np(&attributes);
+  ::pthread_attr_destroy(&attributes);
+}
+
 int run_server(const config::ServerConfig& config, config::ConfigMap unresolved) {
   // One heap for all threads. glibc's heaps of single threads grow page by page, a system call and a fault each, and what one
   // thread frees another cannot use; the metadata goes from thread to thread, and would live in all of them.
@@ -38,6 +47,7 @@ int run_server(const config::ServerConfig& config, config::ConfigMap unresolved)
   const size_t reactors = reactor_count(config);
   ::mallopt(M_ARENA_MAX, reactors <= 2 ? 1 : static_cast<int>(reactors));
   raise_descriptor_limit();
+  use_small_thread_stacks();
   set_up_log(config);
   StopSignals signals;
   Server server(config, std::move(unresolved));

@@ -20,6 +20,8 @@ constexpr std::array files{
     File{"/page.css", "text/css; charset=utf-8", page_css},
     File{"/page.js", "text/javascript; charset=utf-8", page_js},
     File{"/elements.js", "text/javascript; charset=utf-8", elements_js},
+    File{"/history", "text/html; charset=utf-8", history_html},
+    File{"/history.js", "text/javascript; charset=utf-8", history_js},
     File{"/records", "text/html; charset=utf-8", records_html},
     File{"/records.css", "text/css; charset=utf-8", records_css},
     File{"/records.js", "text/javascript; charset=utf-8", records_js},

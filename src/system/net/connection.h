@@ -234,6 +234,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
     MonotonicTime since;
     size_t received = 0;     // of the frame, at that time
     uint64_t shortages = 0;  // of the pool, at the last check
+    int unsent = 0;          // the bytes in the socket's buffer, at the last check
   };
   std::optional<Stall> stall_;
   io::RequestQueue<Exchange> queue_{listener_->options.pipeline_depth};

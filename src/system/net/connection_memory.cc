@@ -14,8 +14,8 @@ namespace {
 constexpr std::chrono::seconds memory_timeout{10};
 // A frame of this size is not measured. It cannot cost more than a few hundred kilobytes.
 constexpr size_t unmeasured_frame_bytes = 1024;
-// A frame claims so much more, which covers the handling of an ordinary request.
-constexpr size_t handling_reserve_bytes = 768 << 10;
+// A range of a file in a response costs about so much: its description, its owner and its place in the list of writes.
+constexpr size_t file_part_bytes = 512;
 
 // The pool does not count a small request. A queue has many, and claims their memory together.
 size_t memory_of_queue(size_t requests, size_t frame_bytes) {
@@ -71,7 +71,7 @@ void Connection::start_claims() {
 bool Connection::claim_frame() {
   if (in_.size() <= MemoryPool::uncounted_bytes / 2) return true;
   const size_t length = frame_length_bytes + load_big_endian<uint32_t>(in_.bytes().data());
-  return claim_or_wait(length + std::min(length, handling_reserve_bytes));
+  return claim_or_wait(length);
 }
 
 bool Connection::claim_handling() {
@@ -155,7 +155,8 @@ void Connection::refuse_over_limit(Request request, const Error& error) {
 bool Connection::claim_response(Exchange& exchange) {
   size_t bytes = 0;
   if (exchange.response_bytes > MemoryPool::uncounted_bytes)
-    for (const auto& part : exchange.ending.response.parts()) bytes += part.memory.size();
+    for (const auto& part : exchange.ending.response.parts())
+      bytes += part.file != nullptr ? file_part_bytes : part.memory.size();
   MemoryClaim& claim = exchange.ending.memory;
   const auto claimed = listener_->options.may_drop_responses ? claim.grow_to(bytes) : Result<void>{};
   if (claimed) claim.set(bytes);

@@ -6,6 +6,9 @@
 
 #include "system/net/connection.h"
 
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
+
 namespace castellan::net {
 namespace {
 
@@ -30,7 +33,10 @@ void Connection::watch_for_stall() {
 void Connection::check_stall() {
   const auto& pool = listener_->options.memory;
   if (!pool || !is_serving_client() || !holds_memory_for_client()) return stall_.reset();
-  // A socket becomes writable only after its client has read a good part of its buffer.
+  // A socket becomes writable only after its client has read a good part of its buffer, so that buffer is watched too.
+  if (int unsent = 0; writing_ > 0 && ::ioctl(socket_.native_handle(), SIOCOUTQ, &unsent) == 0) {
+    if (unsent < std::exchange(stall_->unsent, unsent)) stall_->since = now();
+  }
   const bool has_received = in_.size() >= stall_->received + min_progress_bytes;
   if (writing_ > 0 || has_received) {
     stall_->since = std::max(stall_->since, last_active_);

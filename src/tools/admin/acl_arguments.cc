@@ -135,7 +135,7 @@ Json json_of(const AclResource& resource, const AclRule& rule) {
 }
 
 Result<void> check_acls(Invocation& run) {
-  const FlagValues& given = run.given;
+  const Parsed& given = run.given;
   if (const size_t clusters = given.count({"bootstrap-server", "bootstrap-controller"}); clusters != 1) {
     return given.usage(fmt::format("{} of --bootstrap-server or --bootstrap-controller must be specified",
                                    clusters == 0 ? "One" : "Only one"));

@@ -96,12 +96,12 @@ void print_removed(Invocation& run, const AclResource& filter, const wire::Delet
     run.print("Removed ACLs for resource `{}`:\n{}\n", resource.text(), rule_lines(rules));
   if (!removed.empty()) return;
   run.warn("No ACL was removed for `{}`, because none matches.\n", filter.text());
-  note_failure();
+  run.note_failure();
 }
 
 Result<void> remove_acls(Invocation& run, const AclResource& filter, const AclRules& rules) {
   TRY(const bool confirmed, is_confirmed(run, filter, rules));
-  if (!confirmed) return has_own_name() ? mistake("No ACL was removed.") : Result<void>();
+  if (!confirmed) return run.is_native() ? mistake("No ACL was removed.") : Result<void>();
   wire::DeleteAclsRequest request;
   if (rules.empty())
     request.filters.push_back({filter.type, filter.name, filter.pattern, std::nullopt, std::nullopt, acl_any, acl_any});
@@ -115,7 +115,7 @@ Result<void> remove_acls(Invocation& run, const AclResource& filter, const AclRu
   TRY_VOID(each_outcome(response.filter_results));
   for (const auto& result : response.filter_results) TRY_VOID(each_outcome(result.matching_acls));
   until_acls_known(run.admin(), filter, rules, 0);
-  if (has_own_name()) print_removed(run, filter, response);
+  if (run.is_native()) print_removed(run, filter, response);
   return {};
 }
 
@@ -164,7 +164,7 @@ Result<void> refuse_useless_denials(const Acls& acls) {
 Result<void> act_on_acls(Invocation& run) {
   TRY(const Acls acls, acls_of(run));
   if (run.has("list")) return list_acls(run, acls);
-  if (run.has("add") && has_own_name() && !run.has("force")) TRY_VOID(refuse_useless_denials(acls));
+  if (run.has("add") && run.is_native() && !run.has("force")) TRY_VOID(refuse_useless_denials(acls));
   for (const auto& [resource, rules] : acls) TRY_VOID((run.has("add") ? add_acls : remove_acls)(run, resource, rules));
   return {};
 }
@@ -177,66 +177,67 @@ int report_acls(Invocation& run, const Error& error) {
 }  // namespace
 
 AdminTool acls_tool() {
-  static constexpr Flag flags[] = {
-      {.name = "list", .help = "Lists the ACLs of the given resources, or all ACLs.", .is_action = true},
-      {.name = "add", .help = "Adds an ACL for each resource, principal, host and operation.", .is_action = true},
-      {.name = "remove",
+  static constexpr Option flags[] = {
+      {.name = "--list", .help = "Lists the ACLs of the given resources, or all ACLs.", .is_action = true},
+      {.name = "--add", .help = "Adds an ACL for each resource, principal, host and operation.", .is_action = true},
+      {.name = "--remove",
        .help = "Removes the matching ACLs. Without a principal, removes all ACLs of the resources.",
        .is_action = true},
-      {.name = "force",
+      {.name = "--force",
        .help = "Removes ACLs without asking for confirmation. Adds a denial that no request can match."},
-      {.name = "topic",
+      {.name = "--topic",
        .value = "name",
        .repeated = true,
        .help = "The topic that the ACLs apply to. * means all topics."},
-      {.name = "group",
+      {.name = "--group",
        .value = "id",
        .repeated = true,
        .help = "The group that the ACLs apply to. * means all groups."},
-      {.name = "cluster", .help = "Applies the ACLs to the cluster."},
-      {.name = "transactional-id",
+      {.name = "--cluster", .help = "Applies the ACLs to the cluster."},
+      {.name = "--transactional-id",
        .value = "id",
        .repeated = true,
        .help = "The transactional id that the ACLs apply to. * means all ids."},
-      {.name = "delegation-token",
+      {.name = "--delegation-token",
        .value = "id",
        .repeated = true,
        .help = "The delegation token that the ACLs apply to. * means all tokens."},
-      {.name = "user-principal",
+      {.name = "--user-principal",
        .value = "principal",
        .repeated = true,
        .help = "The user that the ACLs apply to, for creating or describing that user's tokens."},
-      {.name = "resource-pattern-type",
+      {.name = "--resource-pattern-type",
        .value = "literal|prefixed|any|match",
        .help = "How resource names are matched. Default: literal. With --list and --remove, any selects literal and "
                "prefixed ACLs, and match selects every ACL that applies to the name."},
-      {.name = "allow-principal",
+      {.name = "--allow-principal",
        .value = "type:name",
        .repeated = true,
        .help = "The principal to allow. User:* means all users."},
-      {.name = "deny-principal",
+      {.name = "--deny-principal",
        .value = "type:name",
        .repeated = true,
        .help = "The principal to deny. A denial overrides any ACL that allows access."},
-      {.name = "allow-host",
+      {.name = "--allow-host",
        .value = "address",
        .repeated = true,
        .help = "The host from which access is allowed. Default: all hosts."},
-      {.name = "deny-host",
+      {.name = "--deny-host",
        .value = "address",
        .repeated = true,
        .help = "The host from which access is denied. Default: all hosts."},
-      {.name = "operation",
+      {.name = "--operation",
        .value = "operation",
        .repeated = true,
        .help = "Read, Write, Create, Delete, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs, "
                "IdempotentWrite, CreateTokens, DescribeTokens, TwoPhaseCommit or All. Default: All."},
-      {.name = "producer",
+      {.name = "--producer",
        .help = "Selects a producer's operations: Write, Describe and Create on topics, and Write and Describe on "
                "transactional ids."},
-      {.name = "idempotent", .help = "With --producer, also selects IdempotentWrite on the cluster."},
-      {.name = "consumer", .help = "Selects a consumer's operations: Read and Describe on topics, and Read on groups."},
-      {.name = "principal",
+      {.name = "--idempotent", .help = "With --producer, also selects IdempotentWrite on the cluster."},
+      {.name = "--consumer",
+       .help = "Selects a consumer's operations: Read and Describe on topics, and Read on groups."},
+      {.name = "--principal",
        .value = "type:name",
        .value_optional = true,
        .repeated = true,
@@ -250,7 +251,11 @@ AdminTool acls_tool() {
           .what_stays = "Completed ACL changes are not undone; --list shows them.",
           .check = check_acls,
           .act = act_on_acls,
-          .report = report_acls};
+          .report = report_acls,
+          .native = {.changes_cluster = without("--list"),
+                     .examples = {{"Allow a user to produce to a topic",
+                                   "castellan acls add --allow-principal User:alice --producer --topic orders"},
+                                  {"List the ACLs of a topic", "castellan acls list --topic orders"}}}};
 }
 
 }  // namespace castellan::cli::admin

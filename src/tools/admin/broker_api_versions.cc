@@ -29,8 +29,8 @@ Result<void> print_api_versions(Invocation& run) {
     return mistake("Request METADATA failed on brokers [{}]: {}", run.value("bootstrap-server"),
                    run.explained({ErrorCode::NONE, nodes.error().message}));
   for (const Node& node : hash_order_by(*nodes, node_hash)) {
-    const ApiReport report =
-        report_api_versions({options, {}}, {node.id, node.address.host, node.address.port, node.rack});
+    const ApiReport report = report_api_versions(
+        {options, {}}, {node.id, node.address.host, node.address.port, node.rack}, *run.environment.reporter);
     run.print("{}", report.text);
     run.row(report.json);
   }
@@ -49,7 +49,9 @@ AdminTool broker_api_versions_tool() {
           .purpose = "Shows the API versions that each broker supports.",
           .looking = {every_run},
           .check = check_api_versions,
-          .act = print_api_versions};
+          .act = print_api_versions,
+          .native = {.changes_cluster = never,
+                     .examples = {{"Show the API versions of each broker", "castellan broker-api-versions"}}}};
 }
 
 }  // namespace castellan::cli::admin

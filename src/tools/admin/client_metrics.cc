@@ -10,10 +10,10 @@ namespace castellan::cli::admin {
 namespace {
 
 Result<void> check_client_metrics(Invocation& run) {
-  const FlagValues& given = run.given;
+  const Parsed& given = run.given;
   if (given.count({"alter", "delete", "describe", "list"}) != 1)
     return given.usage("Command must include exactly one action: --alter, --delete, --describe or --list.");
-  if (!run.has("bootstrap-server")) return mistake("--bootstrap-server must be specified.");
+  if (!run.has("bootstrap-server")) return mistake("bootstrap-server must be specified.");
   TRY_VOID(given.exclude("list", {"name"}));
   for (const FlagName action : FlagNames{"delete", "describe", "list"})
     TRY_VOID(given.exclude(action, {"generate-name", "interval", "match", "metrics"}));
@@ -28,7 +28,7 @@ Result<void> check_client_metrics(Invocation& run) {
 
 Result<void> change_subscription(Invocation& run) {
   const std::string name = run.has("name") ? run.value("name") : random_uuid(run.environment.entropy).text();
-  if (run.has("delete") && has_own_name()) {
+  if (run.has("delete") && run.is_native()) {
     // A user may be allowed to delete a subscription, but not to list them.
     const auto names = list_config_resources(run.admin(), ResourceType::CLIENT_METRICS);
     if (!names && names.error().code == ErrorCode::REQUEST_TIMED_OUT) return unexpected(names.error());
@@ -56,7 +56,7 @@ Result<void> act_on_client_metrics(Invocation& run) {
   }
   if (run.has("name") && !contains(names, run.value("name"))) {
     run.print("The client metric resource {} doesn't exist and doesn't have dynamic config.\n", run.value("name"));
-    note_failure();
+    run.note_failure();
   }
   for (const std::string& name : names) {
     if (run.has("name") && name != run.value("name")) continue;
@@ -75,35 +75,38 @@ Result<void> act_on_client_metrics(Invocation& run) {
 }  // namespace
 
 AdminTool client_metrics_tool() {
-  static constexpr Flag flags[] = {
-      {.name = "list", .help = "Lists the names of the subscriptions.", .is_action = true},
-      {.name = "describe", .help = "Shows one subscription, or all subscriptions.", .is_action = true},
-      {.name = "alter",
+  static constexpr Option flags[] = {
+      {.name = "--list", .help = "Lists the names of the subscriptions.", .is_action = true},
+      {.name = "--describe", .help = "Shows one subscription, or all subscriptions.", .is_action = true},
+      {.name = "--alter",
        .help = "Creates or changes a subscription. An empty value resets a setting to its default.",
        .is_action = true},
-      {.name = "delete", .help = "Deletes a subscription.", .is_action = true},
-      {.name = "name", .value = "name", .help = "The name of the subscription."},
-      {.name = "generate-name", .help = "Gives the new subscription a random name."},
-      {.name = "metrics",
+      {.name = "--delete", .help = "Deletes a subscription.", .is_action = true},
+      {.name = "--name", .value = "name", .help = "The name of the subscription."},
+      {.name = "--generate-name", .help = "Gives the new subscription a random name."},
+      {.name = "--metrics",
        .value = "prefix,...",
        .repeated = true,
        .help = "The name prefixes of the metrics that clients send. * means all metrics."},
-      {.name = "interval", .value = "milliseconds", .help = "The interval at which clients send metrics."},
-      {.name = "match",
+      {.name = "--interval", .value = "milliseconds", .help = "The interval at which clients send metrics."},
+      {.name = "--match",
        .value = "key=pattern,...",
        .repeated = true,
        .help = "Selects clients by client_id, client_instance_id, client_software_name, client_software_version, "
                "client_source_address or client_source_port."},
   };
-  return {.program = "kafka-client-metrics",
-          .purpose = "Manages the subscriptions that make clients send their metrics to the brokers.",
-          .flags = flags,
-          .looking = {"list", "describe"},
-          .check = check_client_metrics,
-          .act = act_on_client_metrics,
-          .report = [](Invocation& run, const Error& error) {
-            return report_while_executing("client metrics", run, error);
-          }};
+  return {
+      .program = "kafka-client-metrics",
+      .purpose = "Manages the subscriptions that make clients send their metrics to the brokers.",
+      .flags = flags,
+      .looking = {"list", "describe"},
+      .check = check_client_metrics,
+      .act = act_on_client_metrics,
+      .report = [](Invocation& run,
+                   const Error& error) { return report_while_executing("client metrics", run, error); },
+      .native = {.changes_cluster = without("--list --describe"),
+                 .examples = {{"Collect all metrics of all clients every minute",
+                               "castellan client-metrics alter --name everything --metrics '*' --interval 60000"}}}};
 }
 
 }  // namespace castellan::cli::admin

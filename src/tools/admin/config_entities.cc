@@ -40,7 +40,7 @@ bool is_known_host(const std::string& name) {
   return true;
 }
 
-Result<void> check_entity_types(const FlagValues& given, const Names& types) {
+Result<void> check_entity_types(const Parsed& given, const Names& types) {
   const Names known{"broker-loggers", "topics", "clients", "users", "brokers", "ips", "client-metrics", "groups"};
   for (const std::string& type : types) {
     if (contains(known, type)) continue;
@@ -54,12 +54,12 @@ Result<void> check_entity_types(const FlagValues& given, const Names& types) {
     return mistake("Only 'users' and 'clients' entity types may be specified together");
   if (given.count({"entity-type", "entity-name", "entity-default"}) > 0 &&
       types.size() > given.values("entity-type").size()) {
-    return mistake("--entity-{{type,name,default}} should not be used in conjunction with specific entity flags");
+    return mistake("entity-{{type,name,default}} should not be used in conjunction with specific entity flags");
   }
   return {};
 }
 
-Result<void> check_entity_names(const FlagValues& given, const Entities& entities) {
+Result<void> check_entity_names(const Parsed& given, const Entities& entities) {
   const std::string& type = entities.type();
   bool named = false;
   for (const std::string& name : entities.names) {
@@ -73,7 +73,7 @@ Result<void> check_entity_names(const FlagValues& given, const Entities& entitie
   const bool has_default = entities.have_quotas() || type == "brokers";
   if (given.has("describe")) {
     if (!has_default && given.has("entity-default"))
-      return mistake("--entity-default must not be specified with --describe of {}", type);
+      return mistake("entity-default must not be specified with --describe of {}", type);
     if (type == "broker-loggers" && !named)
       return mistake("An entity name must be specified with --describe of {}", type);
     return {};
@@ -96,7 +96,7 @@ Names split_outside_brackets(std::string_view text, char separator) {
 
 }  // namespace
 
-Entities entities_of(const FlagValues& given) {
+Entities entities_of(const Parsed& given) {
   Entities entities{given.values("entity-type"), {}};
   size_t next = 0;
   for (const std::string_view flag : given.order) {
@@ -112,7 +112,7 @@ Entities entities_of(const FlagValues& given) {
 }
 
 Result<void> check_configs(Invocation& run) {
-  const FlagValues& given = run.given;
+  const Parsed& given = run.given;
   if (given.count({"alter", "describe"}) != 1)
     return given.usage("Command must include exactly one action: --describe, --alter");
   TRY_VOID(given.exclude("describe", {"add-config", "delete-config"}));
@@ -163,7 +163,7 @@ Result<ConfigChanges> changes_of(const Invocation& run) {
     return mistake("Invalid character found for config key: {}",
                    run.has("add-config-file") ? config::loggable_key(key) : key);
   }
-  TRY_VOID(usage::resolve_units(changes.added));
+  if (run.is_native()) TRY_VOID(usage::resolve_units(changes.added));
   for (const std::string& key : run.list("delete-config")) changes.deleted.emplace_back(trimmed(key, blanks));
   return changes;
 }

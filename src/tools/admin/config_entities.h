@@ -23,7 +23,7 @@ struct ConfigChanges {
   Names deleted;
 };
 
-Entities entities_of(const FlagValues& given);
+Entities entities_of(const Parsed& given);
 Result<void> check_configs(Invocation& run);
 Result<ConfigChanges> changes_of(const Invocation& run);
 

@@ -101,9 +101,9 @@ void print_quotas(Invocation& run, const QuotaEntry& entry) {
 void print_scram_user(Invocation& run, const ScramUser& user) {
   if (const auto found = outcome(user.error_code, user.error_message); !found) {
     if (found.error().code == ErrorCode::RESOURCE_NOT_FOUND) return;
-    note_failure();
+    run.note_failure();
     return run.print("Error retrieving SCRAM credential configs for user-principal '{}': ExecutionException: {}\n",
-                     user.user, exception_text(found.error()));
+                     user.user, run.text_of(found.error()));
   }
   Names texts;
   Json iterations = Json::object();

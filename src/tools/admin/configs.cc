@@ -79,7 +79,7 @@ Result<void> describe_resources(Invocation& run, const Entities& entities) {
       names = existing;
     } else if (!contains(existing, names.front())) {
       run.print("The {} '{}' doesn't exist and doesn't have dynamic config.\n", entities.singular(), names.front());
-      note_failure();
+      run.note_failure();
       return {};
     }
   }
@@ -87,7 +87,7 @@ Result<void> describe_resources(Invocation& run, const Entities& entities) {
   for (size_t i = 0; i < names.size(); ++i) {
     const std::string& name = names[i];
     if (name.empty()) run.print("Default configs for {} in the cluster are:\n", entities.type());
-    else run.print("{} configs for {} {} are:\n", all ? "All" : "Dynamic", entities.singular(), for_output(name));
+    else run.print("{} configs for {} {} are:\n", all ? "All" : "Dynamic", entities.singular(), run.for_output(name));
     TRY(const Settings settings, std::move(results[i]));
     std::map<std::string, const Setting*> sorted;
     for (const Setting& setting : settings) {
@@ -125,7 +125,7 @@ Result<void> check_deleted_keys(Invocation& run, const Entities& entities, const
 
 Result<void> alter_resource(Invocation& run, const Entities& entities, const ConfigChanges& wanted) {
   const ResourceType type = resource_type_of(entities.type());
-  if (has_own_name()) TRY_VOID(check_deleted_keys(run, entities, wanted.deleted));
+  if (run.is_native()) TRY_VOID(check_deleted_keys(run, entities, wanted.deleted));
   std::vector<SettingChange> changes;
   changes.reserve(wanted.deleted.size() + wanted.added.size());
   for (const std::string& key : wanted.deleted) changes.push_back({key});
@@ -142,7 +142,7 @@ Result<void> alter_resource(Invocation& run, const Entities& entities, const Con
   if (done || (type != ResourceType::TOPIC && type != ResourceType::GROUP)) return done;
   const auto scope = type == ResourceType::TOPIC ? config::Scope::topic : config::Scope::group;
   for (const SettingChange& change : changes) {
-    const std::string suggestion = usage::suggest_key(scope, change.key);
+    const std::string suggestion = run.is_native() ? usage::suggest_key(scope, change.key) : "";
     if (!suggestion.empty() && done.error().message.ends_with(change.key))
       return fail(done.error(), "{}.{}", done.error().message, suggestion);
   }
@@ -170,55 +170,68 @@ int report_configs(Invocation& run, const Error& error) {
 }  // namespace
 
 AdminTool configs_tool() {
-  static constexpr Flag flags[] = {
-      {.name = "describe",
+  static constexpr Option flags[] = {
+      {.name = "--describe",
        .help = "Shows the settings of one entity, or of all entities of a type.",
        .is_action = true},
-      {.name = "all", .help = "With --describe, also shows defaults and static settings."},
-      {.name = "alter", .help = "Changes the settings of one entity.", .is_action = true},
-      {.name = "add-config",
+      {.name = "--all", .help = "With --describe, also shows defaults and static settings."},
+      {.name = "--alter", .help = "Changes the settings of one entity.", .is_action = true},
+      {.name = "--add-config",
        .value = "key=value,...",
        .help = "The settings to add or change. Put a value with commas in brackets: cleanup.policy=[compact,delete], "
                "SCRAM-SHA-256=[iterations=8192,password=...]. castellan config-doc lists the keys. The quota keys are "
                "producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate and "
                "connection_creation_rate."},
-      {.name = "add-config-file", .value = "file", .help = "A properties file with the settings to add or change."},
-      {.name = "delete-config",
+      {.name = "--add-config-file", .value = "file", .help = "A properties file with the settings to add or change."},
+      {.name = "--delete-config",
        .value = "key,...",
        .repeated = true,
        .help = "The settings to reset to their defaults."},
-      {.name = "entity-type",
+      {.name = "--entity-type",
        .value = "topics|clients|users|brokers|broker-loggers|ips|client-metrics|groups",
        .repeated = true,
        .help = "The type of the entity. The types users and clients can be combined."},
-      {.name = "entity-name",
+      {.name = "--entity-name",
        .value = "name",
        .repeated = true,
        .help = "The name of the entity. Give one for each --entity-type, in the same order."},
-      {.name = "entity-default",
+      {.name = "--entity-default",
        .help = "Selects the default for all users, clients, brokers or ips, instead of one name."},
-      {.name = "topic", .value = "name", .help = "Short for --entity-type topics --entity-name NAME."},
-      {.name = "client", .value = "id", .help = "Short for --entity-type clients --entity-name ID."},
-      {.name = "user", .value = "name", .help = "Short for --entity-type users --entity-name NAME."},
-      {.name = "broker", .value = "id", .help = "Short for --entity-type brokers --entity-name ID."},
-      {.name = "broker-logger", .value = "id", .help = "Short for --entity-type broker-loggers --entity-name ID."},
-      {.name = "ip", .value = "address", .help = "Short for --entity-type ips --entity-name ADDRESS."},
-      {.name = "group", .value = "id", .help = "Short for --entity-type groups --entity-name ID."},
-      {.name = "client-metrics", .value = "name", .help = "Short for --entity-type client-metrics --entity-name NAME."},
-      {.name = "client-defaults", .help = "Short for --entity-type clients --entity-default."},
-      {.name = "user-defaults", .help = "Short for --entity-type users --entity-default."},
-      {.name = "broker-defaults", .help = "Short for --entity-type brokers --entity-default."},
-      {.name = "ip-defaults", .help = "Short for --entity-type ips --entity-default."},
+      {.name = "--topic", .value = "name", .help = "Short for --entity-type topics --entity-name NAME."},
+      {.name = "--client", .value = "id", .help = "Short for --entity-type clients --entity-name ID."},
+      {.name = "--user", .value = "name", .help = "Short for --entity-type users --entity-name NAME."},
+      {.name = "--broker", .value = "id", .help = "Short for --entity-type brokers --entity-name ID."},
+      {.name = "--broker-logger", .value = "id", .help = "Short for --entity-type broker-loggers --entity-name ID."},
+      {.name = "--ip", .value = "address", .help = "Short for --entity-type ips --entity-name ADDRESS."},
+      {.name = "--group", .value = "id", .help = "Short for --entity-type groups --entity-name ID."},
+      {.name = "--client-metrics",
+       .value = "name",
+       .help = "Short for --entity-type client-metrics --entity-name NAME."},
+      {.name = "--client-defaults", .help = "Short for --entity-type clients --entity-default."},
+      {.name = "--user-defaults", .help = "Short for --entity-type users --entity-default."},
+      {.name = "--broker-defaults", .help = "Short for --entity-type brokers --entity-default."},
+      {.name = "--ip-defaults", .help = "Short for --entity-type ips --entity-default."},
   };
-  return {.program = "kafka-configs",
-          .purpose = "Shows and changes the settings, quotas and SCRAM credentials of a running cluster.",
-          .flags = flags,
-          .controllers = true,
-          .looking = {"describe"},
-          .what_stays = "The change is atomic; --describe shows whether it was applied.",
-          .check = check_configs,
-          .act = act_on_configs,
-          .report = report_configs};
+  return {
+      .program = "kafka-configs",
+      .purpose = "Shows and changes the settings, quotas and SCRAM credentials of a running cluster.",
+      .flags = flags,
+      .controllers = true,
+      .looking = {"describe"},
+      .what_stays = "The change is atomic; --describe shows whether it was applied.",
+      .check = check_configs,
+      .act = act_on_configs,
+      .report = report_configs,
+      .native = {
+          .changes_cluster = without("--describe"),
+          .plain_argument = {"TOPIC", "--topic", PlainArgument::single,
+                             without(
+                                 "--entity-type --entity-name --entity-default --client --user --broker --ip --group "
+                                 "--broker-logger --client-metrics --client-defaults --user-defaults "
+                                 "--broker-defaults --ip-defaults")},
+          .examples = {
+              {"Keep a topic's records for one day", "castellan configs alter orders --add-config retention.ms=1d"},
+              {"Show all settings of broker 1", "castellan configs describe --broker 1 --all"}}}};
 }
 
 }  // namespace castellan::cli::admin

@@ -23,7 +23,7 @@ namespace {
 using Token = wire::DescribeDelegationTokenResponse::DescribedDelegationToken;
 
 Result<void> check_tokens(Invocation& run) {
-  const FlagValues& given = run.given;
+  const Parsed& given = run.given;
   if (given.count({"create", "renew", "expire", "describe"}) != 1)
     return given.usage("Command must include exactly one action: --create, --renew, --expire or --describe");
   TRY_VOID(given.require({"bootstrap-server", "command-config"}));
@@ -151,38 +151,44 @@ Result<void> act_on_tokens(Invocation& run) {
 }  // namespace
 
 AdminTool delegation_tokens_tool() {
-  static constexpr Flag flags[] = {
-      {.name = "create", .help = "Creates a token.", .is_action = true},
-      {.name = "renew", .help = "Extends the expiry time of a token.", .is_action = true},
-      {.name = "expire", .help = "Shortens the expiry time of a token.", .is_action = true},
-      {.name = "describe", .help = "Shows the tokens that the user may see.", .is_action = true},
-      {.name = "owner-principal",
+  static constexpr Option flags[] = {
+      {.name = "--create", .help = "Creates a token.", .is_action = true},
+      {.name = "--renew", .help = "Extends the expiry time of a token.", .is_action = true},
+      {.name = "--expire", .help = "Shortens the expiry time of a token.", .is_action = true},
+      {.name = "--describe", .help = "Shows the tokens that the user may see.", .is_action = true},
+      {.name = "--owner-principal",
        .value = "type:name",
        .repeated = true,
        .help = "The owner of the new token, or of the tokens to describe."},
-      {.name = "renewer-principal",
+      {.name = "--renewer-principal",
        .value = "type:name",
        .repeated = true,
        .help = "Another principal that may renew the token."},
-      {.name = "max-life-time-period",
+      {.name = "--max-life-time-period",
        .value = "milliseconds",
        .help = "The maximum lifetime of the token. -1 means the server's maximum."},
-      {.name = "renew-time-period",
+      {.name = "--renew-time-period",
        .value = "milliseconds",
        .help = "The time from now until the renewed token expires. -1 means the server's default."},
-      {.name = "expiry-time-period",
+      {.name = "--expiry-time-period",
        .value = "milliseconds",
        .help = "The time from now until the token expires. -1 expires it immediately."},
-      {.name = "hmac", .value = "base64", .help = "The HMAC of the token to renew or expire."},
+      {.name = "--hmac", .value = "base64", .help = "The HMAC of the token to renew or expire."},
   };
-  return {.program = "kafka-delegation-tokens",
-          .purpose =
-              "Manages delegation tokens, which clients use instead of a password. Requires a --command-config with "
-              "credentials.",
-          .flags = flags,
-          .looking = {"describe"},
-          .check = check_tokens,
-          .act = act_on_tokens};
+  return {
+      .program = "kafka-delegation-tokens",
+      .purpose =
+          "Manages delegation tokens, which clients use instead of a password. Requires a --command-config with "
+          "credentials.",
+      .flags = flags,
+      .looking = {"describe"},
+      .check = check_tokens,
+      .act = act_on_tokens,
+      .native = {
+          .changes_cluster = without("--describe"),
+          .examples = {
+              {"Create a token for the user of a client file",
+               "castellan delegation-tokens create --max-life-time-period -1 --command-config client.properties"}}}};
 }
 
 }  // namespace castellan::cli::admin

@@ -27,7 +27,7 @@ Result<void> delete_listed_records(Invocation& run) {
   for (const Partition& partition : partitions) {
     if (const auto& start = results.at(partition))
       run.print("partition: {}\tlow_watermark: {}\n", partition.text(), *start);
-    else run.print("partition: {}\terror: {}\n", partition.text(), exception_text(start.error()));
+    else run.print("partition: {}\terror: {}\n", partition.text(), run.text_of(start.error()));
     if (!results.at(partition)) run.exit_code = 1;
   }
   if (!run.admin().trouble().empty()) run.warn("WARN {}\n", run.admin().trouble());
@@ -37,8 +37,8 @@ Result<void> delete_listed_records(Invocation& run) {
 }  // namespace
 
 AdminTool delete_records_tool() {
-  static constexpr Flag flags[] = {
-      {.name = "offset-json-file",
+  static constexpr Option flags[] = {
+      {.name = "--offset-json-file",
        .value = "file",
        .help = "REQUIRED: A file with the offsets: {\"version\": 1, \"partitions\": [{\"topic\": \"t\", \"partition\": "
                "0, \"offset\": 7}, ...]}. The offset -1 deletes all records."},
@@ -49,7 +49,9 @@ AdminTool delete_records_tool() {
           .what_stays =
               "Completed deletions are not undone; kafka-get-offsets --time earliest shows where the partitions begin.",
           .check = [](Invocation& run) { return run.given.require({"bootstrap-server", "offset-json-file"}); },
-          .act = delete_listed_records};
+          .act = delete_listed_records,
+          .native = {.examples = {{"Delete the records before the offsets in a file",
+                                   "castellan delete-records --offset-json-file offsets.json"}}}};
 }
 
 }  // namespace castellan::cli::admin

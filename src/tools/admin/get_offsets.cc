@@ -49,7 +49,7 @@ Result<std::vector<PartitionRule>> partition_rules(const Invocation& run) {
   std::vector<PartitionRule> rules;
   if (run.has("topic-partitions")) {
     if (run.given.count({"topic", "partitions"}) > 0)
-      return mistake("--topic-partitions cannot be used with --topic or --partitions");
+      return mistake("topic-partitions cannot be used with --topic or --partitions");
     for (const std::string& text : split(run.value("topic-partitions"), ',')) {
       TRY(rules.emplace_back(), partition_rule(text));
     }
@@ -58,7 +58,7 @@ Result<std::vector<PartitionRule>> partition_rules(const Invocation& run) {
   TRY(rules.emplace_back().topics, TopicFilter::parse(run.has("topic") ? run.value("topic") : ".*"));
   const auto only = integers(run.list("partitions"));
   if (!only)
-    return mistake("--partitions expects a comma separated list of numeric partition ids, but received: {}",
+    return mistake("partitions expects a comma separated list of numeric partition ids, but received: {}",
                    run.value("partitions"));
   rules.back().only = *only;
   return rules;
@@ -98,7 +98,7 @@ Result<void> get_offsets(Invocation& run) {
     const auto& offset = results.at(partition);
     if (!offset) {
       run.warn("Skip getting offsets for topic-partition {} due to error: {}\n", text, run.explained(offset.error()));
-      note_failure();
+      run.note_failure();
     }
     if (!offset || *offset < 0) continue;
     run.print("{}:{}:{}\n", partition.topic, partition.index, *offset);
@@ -115,18 +115,18 @@ int report_offsets(Invocation& run, const Error& error) {
 }  // namespace
 
 AdminTool get_offsets_tool() {
-  static constexpr Flag flags[] = {
-      {.name = "topic", .value = "pattern", .help = "A regular expression that selects topics. Default: all topics."},
-      {.name = "partitions", .value = "index,...", .help = "Shows only these partitions."},
-      {.name = "topic-partitions",
+  static constexpr Option flags[] = {
+      {.name = "--topic", .value = "pattern", .help = "A regular expression that selects topics. Default: all topics."},
+      {.name = "--partitions", .value = "index,...", .help = "Shows only these partitions."},
+      {.name = "--topic-partitions",
        .value = "rule,...",
        .help = "Selects topics and partitions together: PATTERN, PATTERN:3, or PATTERN:1-4 for partitions 1 to 3. Each "
                "part is optional."},
-      {.name = "time",
+      {.name = "--time",
        .value = "time",
        .help = "A timestamp in milliseconds since 1970, or latest (-1), earliest (-2), max-timestamp (-3), "
                "earliest-local (-4), latest-tiered (-5) or earliest-pending-upload (-6). Default: latest."},
-      {.name = "exclude-internal-topics", .help = "Omits internal topics, such as __consumer_offsets."},
+      {.name = "--exclude-internal-topics", .help = "Omits internal topics, such as __consumer_offsets."},
   };
   return {.program = "kafka-get-offsets",
           .purpose =
@@ -135,7 +135,11 @@ AdminTool get_offsets_tool() {
           .looking = {every_run},
           .check = [](Invocation& run) { return run.given.require({"bootstrap-server"}); },
           .act = get_offsets,
-          .report = report_offsets};
+          .report = report_offsets,
+          .native = {.changes_cluster = never,
+                     .plain_argument = {"TOPIC", "--topic", PlainArgument::quoted, without("--topic-partitions")},
+                     .examples = {{"Show the latest offset of each partition", "castellan get-offsets orders"},
+                                  {"Show the earliest offsets", "castellan get-offsets orders --time earliest"}}}};
 }
 
 }  // namespace castellan::cli::admin

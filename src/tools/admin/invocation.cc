@@ -9,25 +9,29 @@
 namespace castellan::cli::admin {
 namespace {
 
-FlagLine line_of(const AdminTool& tool) {
-  std::vector<Flag> flags{
-      {.name = "bootstrap-server", .value = "host:port,...", .help = "The addresses of one or more brokers."},
-      {.name = "command-config",
+ToolSpec admin_spec(const AdminTool& tool) {
+  std::vector<Option> flags{
+      {.name = "--bootstrap-server", .value = "host:port,...", .help = "The addresses of one or more brokers."},
+      {.name = "--command-config",
        .value = "file",
        .help = "A file with Java client properties, such as security.protocol, ssl.*, sasl.* and timeouts."},
   };
   if (tool.controllers)
-    flags.push_back({.name = "bootstrap-controller",
+    flags.push_back({.name = "--bootstrap-controller",
                      .value = "host:port,...",
                      .help = "The addresses of one or more controllers, instead of brokers."});
   flags.insert(flags.end(), tool.flags.begin(), tool.flags.end());
-  if (!tool.looking.empty()) flags.push_back({.name = "json", .help = "Prints the result as one JSON array."});
-  return {tool.program, tool.purpose, std::move(flags)};
+  if (!tool.looking.empty()) flags.push_back({.name = "--json", .help = "Prints the result as one JSON array."});
+  return {.program = tool.program,
+          .purpose = tool.purpose,
+          .dialect = Dialect::joptsimple,
+          .commands = {{.options = std::move(flags)}},
+          .native = tool.native};
 }
 
 }  // namespace
 
-Invocation::Invocation(FlagValues values, Environment& world) : given(std::move(values)), environment(world) {}
+Invocation::Invocation(Parsed values, Environment& world) : given(std::move(values)), environment(world) {}
 
 Names Invocation::list(FlagName flag) const {
   Names items = split(joined(given.values(flag)), ',');
@@ -43,7 +47,7 @@ Result<void> Invocation::prepare_admin() {
   }
   properties.merge(defaults);
   const auto flag = has("bootstrap-controller") ? FlagName("bootstrap-controller") : FlagName("bootstrap-server");
-  auto options = cluster_options("--" + std::string(flag), value(flag), properties, "adminclient-1");
+  auto options = cluster_options("--" + std::string(flag), value(flag), properties, "adminclient-1", is_native());
   if (!options) return mistake("Failed to create new KafkaAdminClient: {}", options.error().message);
   admin_ = std::make_unique<Admin>(std::move(*options));
   return {};
@@ -75,13 +79,13 @@ std::unexpected<Error> Invocation::usage(std::string_view text) {
 }
 
 std::string Invocation::explained(const Error& error) const {
-  if (!admin_ || admin_->trouble().empty()) return exception_text(error);
-  return fmt::format("{} ({})", exception_text(error), admin_->trouble());
+  if (!admin_ || admin_->trouble().empty()) return text_of(error);
+  return fmt::format("{} ({})", text_of(error), admin_->trouble());
 }
 
 int Invocation::end(const Result<void>& done, int (*report)(Invocation&, const Error&)) {
   clear_progress();
-  if (!done && report && !misused_ && !json() && !has_own_name()) return report(*this, done.error());
+  if (!done && report && !misused_ && !json() && !is_native()) return report(*this, done.error());
   if (!done) {
     warn("{}\n", explained(done.error()));
     return 1;
@@ -96,18 +100,16 @@ int report_while_executing(std::string_view what, Invocation& run, const Error& 
   return 1;
 }
 
-Manual manual_of(AdminTool (*make)()) { return line_of(make()).manual(); }
+ToolSpec spec_of(AdminTool (*make)()) { return admin_spec(make()); }
 
-int run_tool(AdminTool (*make)(), std::span<const std::string> arguments, Environment& environment) {
+int run_tool(AdminTool (*make)(), Parsed& parsed, Environment& environment) {
   const AdminTool tool = make();
-  const FlagLine line = line_of(tool);
-  Invocation run(line.parse(arguments), environment);
-  if (run.given.exit_code) return end_with(*run.given.exit_code, run.given.message, environment);
+  Invocation run(parsed, environment);
   const bool looks =
       std::ranges::any_of(tool.looking, [&](FlagName flag) { return flag == every_run || run.has(flag); });
   on_interrupt_say(looks ? "Nothing was changed." : tool.what_stays);
   if (const auto checked = tool.check(run); !checked) return run.end(checked);
-  if (run.json() && !looks) return run.end(mistake("--json goes with --{}", fmt::join(tool.looking, ", --")));
+  if (run.json() && !looks) return run.end(mistake("json goes with --{}", fmt::join(tool.looking, ", --")));
   // Where check() has not asked for a cluster, none is needed.
   if (run.given.count({"bootstrap-server", "bootstrap-controller"}) > 0) {
     if (const auto prepared = run.prepare_admin(); !prepared) return run.end(prepared);

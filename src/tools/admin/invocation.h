@@ -12,10 +12,9 @@
 #include "tools/admin/lists.h"
 #include "tools/admin/tools.h"
 #include "tools/admin_connection.h"
+#include "tools/arguments/parsed.h"
 #include "tools/exceptions.h"
-#include "tools/flag_line.h"
 #include "tools/json.h"
-#include "tools/own_name.h"
 #include "tools/terminal.h"
 
 namespace castellan::cli::admin {
@@ -24,9 +23,9 @@ using client::outcome;
 
 class Invocation {
  public:
-  Invocation(FlagValues values, Environment& world);
+  Invocation(Parsed values, Environment& world);
 
-  FlagValues given;
+  Parsed given;
   Environment& environment;
   Progress progress;
   config::ConfigMap defaults;   // for what --command-config does not say
@@ -36,6 +35,11 @@ class Invocation {
   bool has(FlagName flag) const { return given.has(flag); }
   std::string value(FlagName flag) const { return given.value(flag); }
   Names list(FlagName flag) const;  // the values of an option that may be repeated and hold commas
+  bool is_native() const { return environment.reporter->is_native(); }
+  void note_failure() { environment.reporter->note_failure(); }
+  std::string for_output(std::string_view text) const { return environment.reporter->for_output(text); }
+  std::string for_message(std::string_view text) const { return environment.reporter->for_message(text); }
+  std::string text_of(const Error& error) const { return exception_text(error, *environment.reporter); }
   bool json() const { return has("json"); }
 
   // Reads --bootstrap-server or --bootstrap-controller, and --command-config. Sends nothing.
@@ -75,8 +79,8 @@ inline constexpr FlagName every_run;
 struct AdminTool {
   std::string_view program;
   std::string_view purpose;
-  std::span<const Flag> flags;  // --bootstrap-server, --command-config and --json come by themselves
-  bool controllers = false;     // whether it has --bootstrap-controller
+  std::span<const Option> flags;  // --bootstrap-server, --command-config and --json come by themselves
+  bool controllers = false;       // whether it has --bootstrap-controller
   // With these options it changes nothing, and has --json. `every_run` for a tool that never does.
   std::vector<FlagName> looking;
   const char* what_stays = "What the cluster has accepted stays; nothing is undone.";  // after Ctrl-C
@@ -86,6 +90,7 @@ struct AdminTool {
   // Prints an error of act() as Kafka's tool does, and returns the exit code. None: to standard error, and 1.
   // It is not called with --json, or under the tool's own name.
   int (*report)(Invocation&, const Error&) = nullptr;
+  NativeUse native;
 };
 
 // As several tools report: "Error while executing WHAT command : ..." on standard output.

@@ -95,7 +95,7 @@ Result<void> elect_leaders(Invocation& run) {
     run.print("Valid replica already elected for partitions {}\n", joined(hash_order(needless), ", "));
   for (const Partition& partition : hash_order(failed)) {
     run.print("Error completing leader election ({}) for partition: {}: {}\n", type, partition.text(),
-              exception_text(errors[partition]));
+              run.text_of(errors[partition]));
   }
   until_leaders_known(run.admin(), elected, type == "UNCLEAN");
   if (!failed.empty()) return mistake("{} replica(s) could not be elected", failed.size());
@@ -111,25 +111,27 @@ int report_election(Invocation& run, const Error& error) {
 }  // namespace
 
 AdminTool leader_election_tool() {
-  static constexpr Flag flags[] = {
-      {.name = "election-type",
+  static constexpr Option flags[] = {
+      {.name = "--election-type",
        .value = "preferred|unclean",
        .help = "preferred elects the first replica if it is in sync. unclean elects an out-of-sync replica for a "
                "partition without a leader, which can lose records."},
-      {.name = "all-topic-partitions", .help = "Elects leaders for all eligible partitions."},
-      {.name = "topic", .value = "name", .help = "The topic of the partition. Requires --partition."},
-      {.name = "partition", .value = "index", .help = "The partition number. Requires --topic."},
-      {.name = "path-to-json-file",
+      {.name = "--all-topic-partitions", .help = "Elects leaders for all eligible partitions."},
+      {.name = "--topic", .value = "name", .help = "The topic of the partition. Requires --partition."},
+      {.name = "--partition", .value = "index", .help = "The partition number. Requires --topic."},
+      {.name = "--path-to-json-file",
        .value = "file",
        .help = "A file that lists the partitions: {\"partitions\": [{\"topic\": \"t\", \"partition\": 0}, ...]}."},
-      {.name = "admin.config", .value = "file", .help = "Deprecated: use --command-config."},
+      {.name = "--admin.config", .value = "file", .help = "Deprecated: use --command-config."},
   };
   return {.program = "kafka-leader-election",
           .purpose = "Starts leader elections for partitions.",
           .flags = flags,
           .check = check_election,
           .act = elect_leaders,
-          .report = report_election};
+          .report = report_election,
+          .native = {.examples = {{"Make the preferred replicas the leaders",
+                                   "castellan leader-election --election-type preferred --all-topic-partitions"}}}};
 }
 
 }  // namespace castellan::cli::admin

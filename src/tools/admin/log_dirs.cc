@@ -68,17 +68,20 @@ Result<void> describe_log_dirs(Invocation& run) {
 }  // namespace
 
 AdminTool log_dirs_tool() {
-  static constexpr Flag flags[] = {
-      {.name = "describe", .help = "Shows each log directory and the size of each replica in it.", .is_action = true},
-      {.name = "broker-list", .value = "id,...", .help = "Shows only these brokers."},
-      {.name = "topic-list", .value = "topic,...", .help = "Shows only the replicas of these topics."},
+  static constexpr Option flags[] = {
+      {.name = "--describe", .help = "Shows each log directory and the size of each replica in it.", .is_action = true},
+      {.name = "--broker-list", .value = "id,...", .help = "Shows only these brokers."},
+      {.name = "--topic-list", .value = "topic,...", .help = "Shows only the replicas of these topics."},
   };
   return {.program = "kafka-log-dirs",
           .purpose = "Shows the replicas in the log directories of brokers.",
           .flags = flags,
           .looking = {every_run},
           .check = [](Invocation& run) { return run.given.require({"bootstrap-server", "describe"}); },
-          .act = describe_log_dirs};
+          .act = describe_log_dirs,
+          .native = {.changes_cluster = never,
+                     .examples = {{"Show the size of each replica of a topic",
+                                   "castellan log-dirs describe --topic-list orders"}}}};
 }
 
 }  // namespace castellan::cli::admin

@@ -288,7 +288,7 @@ const ReassignAction& reassign_action(const Invocation& run) {
 }
 
 Result<void> check_reassignment(Invocation& run) {
-  const FlagValues& given = run.given;
+  const Parsed& given = run.given;
   if (given.count({"generate", "execute", "verify", "cancel", "list"}) != 1)
     return given.usage("Command must include exactly one action: --generate, --execute, --verify, --cancel, --list");
   const size_t clusters = given.count({"bootstrap-server", "bootstrap-controller"});
@@ -309,39 +309,41 @@ Result<void> check_reassignment(Invocation& run) {
 }  // namespace
 
 AdminTool reassign_partitions_tool() {
-  static constexpr Flag flags[] = {
-      {.name = "generate",
+  static constexpr Option flags[] = {
+      {.name = "--generate",
        .help = "Proposes a plan that spreads topics over brokers. Changes nothing.",
        .is_action = true},
-      {.name = "execute",
+      {.name = "--execute",
        .help = "Starts the reassignments of a plan, and prints a plan that reverses them.",
        .is_action = true},
-      {.name = "verify",
+      {.name = "--verify",
        .help = "Shows the progress of a plan. Removes the throttles when all reassignments have finished.",
        .is_action = true},
-      {.name = "cancel", .help = "Cancels the running reassignments of a plan.", .is_action = true},
-      {.name = "list", .help = "Lists the running reassignments.", .is_action = true},
-      {.name = "reassignment-json-file",
+      {.name = "--cancel", .help = "Cancels the running reassignments of a plan.", .is_action = true},
+      {.name = "--list", .help = "Lists the running reassignments.", .is_action = true},
+      {.name = "--reassignment-json-file",
        .value = "file",
        .help = "A file with the plan: {\"version\": 1, \"partitions\": [{\"topic\": \"t\", \"partition\": 0, "
                "\"replicas\": [1, 2], \"log_dirs\": [\"any\", \"/data\"]}, ...]}. log_dirs is optional."},
-      {.name = "topics-to-move-json-file",
+      {.name = "--topics-to-move-json-file",
        .value = "file",
        .help =
            "For --generate, a file that lists the topics: {\"version\": 1, \"topics\": [{\"topic\": \"t\"}, ...]}."},
-      {.name = "broker-list", .value = "id,...", .help = "For --generate, the ids of the target brokers."},
-      {.name = "disable-rack-aware", .help = "For --generate, ignores racks."},
-      {.name = "additional",
+      {.name = "--broker-list", .value = "id,...", .help = "For --generate, the ids of the target brokers."},
+      {.name = "--disable-rack-aware", .help = "For --generate, ignores racks."},
+      {.name = "--additional",
        .help = "Starts the plan while other reassignments are running. Also changes their throttle."},
-      {.name = "throttle", .value = "bytes", .help = "The rate limit for moves between brokers, in bytes per second."},
-      {.name = "replica-alter-log-dirs-throttle",
+      {.name = "--throttle",
+       .value = "bytes",
+       .help = "The rate limit for moves between brokers, in bytes per second."},
+      {.name = "--replica-alter-log-dirs-throttle",
        .value = "bytes",
        .help = "The rate limit for moves between the log directories of a broker, in bytes per second."},
-      {.name = "preserve-throttles", .help = "Keeps the throttles after --verify or --cancel."},
-      {.name = "timeout",
+      {.name = "--preserve-throttles", .help = "Keeps the throttles after --verify or --cancel."},
+      {.name = "--timeout",
        .value = "milliseconds",
        .help = "How long to wait for moves between log directories to start. Default: 10000."},
-      {.name = "disallow-replication-factor-change", .help = "Refuses a plan that changes the number of replicas."},
+      {.name = "--disallow-replication-factor-change", .help = "Refuses a plan that changes the number of replicas."},
   };
   return {.program = "kafka-reassign-partitions",
           .purpose = "Moves replicas between brokers and between log directories.",
@@ -355,7 +357,11 @@ AdminTool reassign_partitions_tool() {
               [](Invocation& run, const Error& error) {
                 run.print("{}\n", error.code == plain_refusal ? error.message : "Error: " + run.explained(error));
                 return 1;
-              }};
+              },
+          .native = {.changes_cluster = without("--list --generate"),
+                     .examples = {{"Start the moves of a plan",
+                                   "castellan reassign-partitions execute --reassignment-json-file plan.json"},
+                                  {"List the running moves", "castellan reassign-partitions list"}}}};
 }
 
 }  // namespace castellan::cli::admin

@@ -78,7 +78,7 @@ Result<void> start_directory_moves(Invocation& run, Directories moves) {
     for (const Replica& replica : keys_in(moves)) {
       const auto started = ask_for_move(run.admin(), replica, moves[replica]);
       if (!started)
-        return mistake("Failed to alter dir for {}\nCaused by: {}", replica.text(), exception_text(started.error()));
+        return mistake("Failed to alter dir for {}\nCaused by: {}", replica.text(), run.text_of(started.error()));
       if (!*started) {
         waiting.push_back(replica.text());
         continue;

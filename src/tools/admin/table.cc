@@ -46,22 +46,27 @@ Table::~Table() = default;
 
 void Table::add(std::initializer_list<Cell> cells) {
   CHECK(cells.size() == columns_.size());
-  auto& row = rows_.emplace_back(cells);
-  for (size_t i = 0; i < row.size(); ++i) {
-    row[i].text = for_output(row[i].text);
-    if (columns_[i].fit == Column::grows) columns_[i].width = std::max(columns_[i].width, width_of(row[i].text));
-  }
+  rows_.emplace_back(cells);
 }
 
 void Table::print(Invocation& run) const { print(run, {}); }
 
 void Table::print(Invocation& run, const Layout& layout) const {
+  std::vector<Column> columns = columns_;
+  std::vector<Names> shown;
+  for (const auto& row : rows_) {
+    Names& cells = shown.emplace_back();
+    for (size_t i = 0; i < row.size(); ++i) {
+      cells.push_back(run.for_output(row[i].text));
+      if (columns[i].fit == Column::grows) columns[i].width = std::max(columns[i].width, width_of(cells[i]));
+    }
+  }
   std::string text(layout.before);
   for (size_t line = 0; line <= rows_.size(); ++line) {
     Names cells;
     for (size_t i = 0; i < columns_.size(); ++i) {
       if (columns_[i].shown)
-        cells.push_back(padded(line == 0 ? columns_[i].title : rows_[line - 1][i].text, columns_[i].width));
+        cells.push_back(padded(line == 0 ? columns[i].title : shown[line - 1][i], columns[i].width));
     }
     text.append(joined(cells, layout.between)).append(layout.behind_line) += '\n';
   }

@@ -8,15 +8,15 @@
 
 #include <span>
 
+#include "tools/arguments/parsed.h"
 #include "tools/environment.h"
-#include "tools/manual.h"
 
 namespace castellan::cli::admin {
 
 struct AdminTool;  // tools/admin/invocation.h
 
-int run_tool(AdminTool (*make)(), std::span<const std::string> arguments, Environment& environment);
-Manual manual_of(AdminTool (*make)());
+int run_tool(AdminTool (*make)(), Parsed& parsed, Environment& environment);
+ToolSpec spec_of(AdminTool (*make)());
 
 AdminTool topics_tool();
 AdminTool configs_tool();
@@ -36,7 +36,7 @@ AdminTool streams_groups_tool();
 AdminTool streams_application_reset_tool();
 
 // It has subcommands.
-int run_transactions(std::span<const std::string> arguments, Environment& environment);
-Manual transactions_manual();
+int run_transactions(Parsed& parsed, Environment& environment);
+ToolSpec transactions_spec();
 
 }  // namespace castellan::cli::admin

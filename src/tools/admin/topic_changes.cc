@@ -25,7 +25,7 @@ Result<void> change_each(Invocation& run, const Names& names,
     if (changed.error().code == ErrorCode::REQUEST_TIMED_OUT)
       return fail(ErrorCode::REQUEST_TIMED_OUT, "Stopped at topic {}: {}", name, changed.error().message);
     run.warn("Topic {}: {}\n", name, run.explained(changed.error()));
-    note_failure();
+    run.note_failure();
   }
   return {};
 }
@@ -70,7 +70,7 @@ Result<void> delete_all_records(Admin& admin, const Partitions& partitions) {
 
 Result<void> grow_topics(Invocation& run, const Topics& all, const Names& names, const std::vector<Ids>& assignment) {
   TRY(const int32_t count, run.given.number("partitions", 0));
-  if (!has_own_name()) return add_partitions(run.admin(), all, names, count, assignment);
+  if (!run.is_native()) return add_partitions(run.admin(), all, names, count, assignment);
   return change_each(run, names, [&](const std::string& name) -> Result<std::string> {
     TRY_VOID(add_partitions(run.admin(), all, {name}, count, assignment));
     return fmt::format("Topic {} now has {} partitions.", name, count);
@@ -78,7 +78,7 @@ Result<void> grow_topics(Invocation& run, const Topics& all, const Names& names,
 }
 
 Result<void> delete_chosen_topics(Invocation& run, const Names& names) {
-  if (!has_own_name()) return delete_topics(run.admin(), names);
+  if (!run.is_native()) return delete_topics(run.admin(), names);
   return change_each(run, names, [&](const std::string& name) -> Result<std::string> {
     TRY_VOID(delete_topics(run.admin(), {name}));
     return fmt::format("Deleted topic {}.", name);

@@ -59,7 +59,7 @@ Result<Names> chosen_topics(Invocation& run, const Topics& all, const Uuid& id) 
   std::string pattern = run.has("topic") && id.is_zero() ? run.value("topic") : ".*";
   const bool changes_topics = run.given.count({"list", "describe"}) == 0;
   const Names alternatives = alternatives_of(pattern);
-  if (has_own_name() && changes_topics) {
+  if (run.is_native() && changes_topics) {
     if (has_only_name_characters(pattern) || pattern.empty()) return named_topics(run, all, {pattern});
     pattern = with_literal_names(pattern);
   }

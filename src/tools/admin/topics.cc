@@ -17,14 +17,14 @@ namespace castellan::cli::admin {
 namespace {
 
 Result<void> check_topics(Invocation& run) {
-  const FlagValues& given = run.given;
+  const Parsed& given = run.given;
   if (given.count({"create", "list", "alter", "describe", "delete", "empty"}) != 1)
     return given.usage("Command must include exactly one action: --list, --describe, --create, --alter or --delete");
   if (run.has("delete-config"))
     run.warn(
         "delete-config option is no longer supported and deprecated since version 4.0. The config will be fully "
         "removed in future releases.\n");
-  if (!run.has("bootstrap-server")) return mistake("--bootstrap-server must be specified");
+  if (!run.has("bootstrap-server")) return mistake("bootstrap-server must be specified");
   if (run.has("describe") && run.has("if-exists")) {
     const size_t named = given.count({"topic", "name", "topic-id"});
     if (named == 0) return given.usage("--topic or --topic-id is required to describe a topic");
@@ -36,13 +36,17 @@ Result<void> check_topics(Invocation& run) {
   if (given.count({"list", "describe", "name"}) == 0) TRY_VOID(given.require({"topic"}));
   TRY_VOID(given.exclude("name", {"topic", "topic-id", "list"}));
   if (run.has("alter") && run.has("config")) {
-    if (has_own_name())
+    if (run.is_native())
       return given.usage(
           "alter only adds partitions. To change a setting: castellan configs alter TOPIC --add-config KEY=VALUE");
     return given.usage(
         "Option combination \"[[bootstrap-server], [config]]\" can't be used with option \"[alter]\" (To alter topic "
         "configurations, the kafka-configs tool can be used.)");
   }
+  if (run.has("alter") && run.has("replication-factor") && run.is_native())
+    return given.usage(
+        "alter only adds partitions. To change the replicas: castellan balance replication-factor "
+        "--topics TOPIC --to COUNT");
   if (run.has("alter")) TRY_VOID(given.require({"partitions"}));
   for (const FlagName flag :
        FlagNames{"config", "partitions", "replication-factor", "replica-assignment", "if-not-exists"})
@@ -75,7 +79,8 @@ Result<std::vector<Ids>> replica_assignment(const std::string& text) {
   return partitions;
 }
 
-Result<config::ConfigMap> new_topic_settings(const Names& given) {
+Result<config::ConfigMap> new_topic_settings(const Invocation& run) {
+  const Names& given = run.given.values("config");
   config::ConfigMap settings;
   for (const std::string& text : given) {
     const auto parts = words::split(text, '=');
@@ -84,11 +89,11 @@ Result<config::ConfigMap> new_topic_settings(const Names& given) {
           "requirement failed: Invalid topic config: all configs to be added must be in the format \"key=val\".");
     settings[std::string(trimmed(parts[0]))] = trimmed(parts[1]);
   }
-  TRY_VOID(usage::resolve_units(settings));
+  if (run.is_native()) TRY_VOID(usage::resolve_units(settings));
   for (const auto& [name, value] : settings) {
     const config::Key* key = config::find_key(config::Scope::topic, name);
     if (!key) {
-      const std::string suggestion = usage::suggest_key(config::Scope::topic, name);
+      const std::string suggestion = run.is_native() ? usage::suggest_key(config::Scope::topic, name) : "";
       return fail(ErrorCode::INVALID_CONFIG, "Unknown topic config name: {}{}{}", name, suggestion.empty() ? "" : ".",
                   suggestion);
     }
@@ -101,7 +106,7 @@ Result<void> create_topic(Invocation& run, const std::string& name) {
   TRY(const int32_t partitions, run.given.number("partitions", -1));
   TRY(const int32_t factor, run.given.number("replication-factor", -1));
   TRY(const auto assignment, replica_assignment(run.value("replica-assignment")));
-  TRY(const auto settings, new_topic_settings(run.given.values("config")));
+  TRY(const auto settings, new_topic_settings(run));
   if (name.contains('.') || name.contains('_')) {
     run.print(
         "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. To "
@@ -159,65 +164,77 @@ Result<void> act_on_topics(Invocation& run) {
 }  // namespace
 
 AdminTool topics_tool() {
-  static constexpr Flag flags[] = {
-      {.name = "create", .help = "Creates a topic.", .is_action = true},
-      {.name = "list", .help = "Lists the names of topics.", .is_action = true},
-      {.name = "describe",
+  static constexpr Option flags[] = {
+      {.name = "--create", .help = "Creates a topic.", .is_action = true},
+      {.name = "--list", .help = "Lists the names of topics.", .is_action = true},
+      {.name = "--describe",
        .help = "Shows partitions, replicas and non-default settings. The get-offsets tool shows offsets.",
        .is_action = true},
-      {.name = "alter", .help = "Adds partitions. The configs tool changes settings.", .is_action = true},
-      {.name = "delete", .help = "Deletes topics with all their records.", .is_action = true},
-      {.name = "empty",
+      {.name = "--alter", .help = "Adds partitions. The configs tool changes settings.", .is_action = true},
+      {.name = "--delete", .help = "Deletes topics with all their records.", .is_action = true},
+      {.name = "--empty",
        .help = "Deletes all records of topics, and keeps the topics. kafka-topics.sh lacks this action.",
        .is_action = true,
        .is_own = true},
-      {.name = "name",
+      {.name = "--name",
        .value = "topic",
        .repeated = true,
        .help = "The exact name of a topic. May be repeated. kafka-topics.sh lacks this option.",
        .is_own = true},
-      {.name = "topic",
+      {.name = "--topic",
        .value = "topic",
        .help = "The topic's name for --create. For other actions, a regular expression that matches whole names."},
-      {.name = "topic-id", .value = "id", .help = "The id of the topic to describe, instead of --topic."},
-      {.name = "partitions",
+      {.name = "--topic-id", .value = "id", .help = "The id of the topic to describe, instead of --topic."},
+      {.name = "--partitions",
        .value = "count",
        .help = "The number of partitions. Default: the broker's num.partitions. Adding partitions changes which "
                "partition a key maps to."},
-      {.name = "replication-factor",
+      {.name = "--replication-factor",
        .value = "count",
        .help = "The number of replicas of each partition. Default: the broker's default.replication.factor."},
-      {.name = "replica-assignment",
+      {.name = "--replica-assignment",
        .value = "1:2,2:3,...",
        .help = "The broker ids of each partition. The first id is the preferred leader."},
-      {.name = "config",
+      {.name = "--config",
        .value = "key=value",
        .repeated = true,
        .help = "A setting of the new topic. May be repeated."},
-      {.name = "delete-config", .value = "key", .repeated = true, .help = "Deprecated. Has no effect."},
-      {.name = "if-exists", .help = "Does not fail if the topic does not exist."},
-      {.name = "if-not-exists", .help = "Does not fail if the topic already exists."},
-      {.name = "exclude-internal", .help = "Omits internal topics, such as __consumer_offsets."},
-      {.name = "under-replicated-partitions", .help = "Describes only partitions with a replica that is not in sync."},
-      {.name = "unavailable-partitions", .help = "Describes only partitions without a leader."},
-      {.name = "under-min-isr-partitions",
+      {.name = "--delete-config", .value = "key", .repeated = true, .help = "Deprecated. Has no effect."},
+      {.name = "--if-exists", .help = "Does not fail if the topic does not exist."},
+      {.name = "--if-not-exists", .help = "Does not fail if the topic already exists."},
+      {.name = "--exclude-internal", .help = "Omits internal topics, such as __consumer_offsets."},
+      {.name = "--under-replicated-partitions",
+       .help = "Describes only partitions with a replica that is not in sync."},
+      {.name = "--unavailable-partitions", .help = "Describes only partitions without a leader."},
+      {.name = "--under-min-isr-partitions",
        .help = "Describes only partitions with fewer than min.insync.replicas in-sync replicas."},
-      {.name = "at-min-isr-partitions",
+      {.name = "--at-min-isr-partitions",
        .help = "Describes only partitions with exactly min.insync.replicas in-sync replicas."},
-      {.name = "topics-with-overrides",
+      {.name = "--topics-with-overrides",
        .help = "Describes only topics with non-default settings, and omits their partitions."},
-      {.name = "partition-size-limit-per-response",
+      {.name = "--partition-size-limit-per-response",
        .value = "count",
        .help = "The maximum number of partitions in one response. Default: 2000."},
   };
-  return {.program = "kafka-topics",
-          .purpose = "Creates, lists, describes and deletes topics, and adds partitions.",
-          .flags = flags,
-          .looking = {"list", "describe"},
-          .what_stays = "A request that was sent may still take effect; --describe shows the current topics.",
-          .check = check_topics,
-          .act = act_on_topics,
-          .report = [](Invocation& run, const Error& error) { return report_while_executing("topic", run, error); }};
+  return {
+      .program = "kafka-topics",
+      .purpose = "Creates, lists, describes and deletes topics, and adds partitions.",
+      .flags = flags,
+      .looking = {"list", "describe"},
+      .what_stays = "A request that was sent may still take effect; --describe shows the current topics.",
+      .check = check_topics,
+      .act = act_on_topics,
+      .report = [](Invocation& run, const Error& error) { return report_while_executing("topic", run, error); },
+      .native = {.changes_cluster = without("--list --describe"),
+                 .plain_argument = {"TOPIC", "--name", PlainArgument::repeated, without("--list --topic --topic-id")},
+                 .note = "Except in list and describe, --topic takes a valid topic name literally.",
+                 .examples = {{"Create a topic with six partitions, which keeps records for a week",
+                               "castellan topics create payments --partitions 6 --config retention.ms=7d"},
+                              {"List all topics", "castellan topics list"},
+                              {"Show the partitions that have a replica out of sync. castellan doctor shows why",
+                               "castellan topics describe --under-replicated-partitions"},
+                              {"Delete the records of a topic, and keep the topic", "castellan topics empty payments"},
+                              {"Delete a topic", "castellan topics delete payments"}}}};
 }
 
 }  // namespace castellan::cli::admin

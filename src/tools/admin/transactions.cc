@@ -9,6 +9,7 @@
 #include "client/admin/topics.h"
 #include "client/admin/transactions.h"
 #include "tools/admin/table.h"
+#include "tools/admin/transaction_repair.h"
 #include "tools/version.h"
 
 namespace castellan::cli::admin {
@@ -17,54 +18,17 @@ namespace {
 constexpr Table::Layout with_tabs{"", "\t", "\t"};
 constexpr int64_t minute_ms = 60'000;
 
-constexpr Option transactions_connection[] = {
-    {"--bootstrap-server", "", Option::Kind::value, true, 0, "The addresses of one or more brokers: host:port,..."},
-    {"--command-config", "", Option::Kind::value, false, 0, "A file with Java client properties."}};
-
-CommandLine transactions_line() {
-  using enum Option::Type;
-  const auto may = [](std::string_view name, Option::Type type, std::string_view help) {
-    return Option{name, "", Option::Kind::value, false, 0, help, type};
-  };
-  const auto must = [](Option option) {
-    option.required = true;
-    return option;
-  };
-  const Option topic = may("--topic", text, "The topic."),
-               partition = may("--partition", int32, "The partition number.");
-  const Option broker = may("--broker-id", int32, "Queries the replicas on this broker instead of the leaders.");
-  std::vector<Command> commands{
-      {"list",
-       "Lists transactional ids and their states.",
-       {may("--duration-filter", int64,
-            "Lists only transactions that have been open for more than this many milliseconds."),
-        may("--transactional-id-pattern", text, "Lists only ids that match this regular expression."), json_option}},
-      {"describe",
-       "Shows one transaction.",
-       {must(may("--transactional-id", text, "The transactional id.")), json_option}},
-      {"describe-producers",
-       "Shows the active producers of a partition.",
-       {broker, must(topic), must(partition), json_option}},
-      {"abort",
-       "Aborts a hanging transaction in one partition.",
-       {must(topic), must(partition), may("--start-offset", int64, "The first offset of the transaction."),
-        may("--producer-id", int64, "The producer id, instead of --start-offset. Requires both epochs."),
-        may("--producer-epoch", int32, "The producer epoch. Requires --producer-id."),
-        may("--coordinator-epoch", int32, "The coordinator epoch. Requires --producer-id.")}},
-      {"find-hanging",
-       "Finds transactions that are open in a partition but not at their coordinator.",
-       {broker,
-        may("--max-transaction-timeout", int32, "The age in minutes from which a transaction is checked. Default: 15."),
-        topic, partition, json_option}},
-      {"forceTerminateTransaction",
-       "Fences a producer and aborts its open transaction.",
-       {must(may("--transactionalId", text, "The transactional id."))}}};
-  for (Command& command : commands)
-    command.options.insert(command.options.begin(), std::begin(transactions_connection),
-                           std::end(transactions_connection));
-  return {"kafka-transactions.sh", "Shows transactions and producers. Finds and aborts hanging transactions.",
-          std::move(commands)};
+std::string transactions_version_for(std::span<const std::string> arguments) {
+  const bool asks = !arguments.empty() && (arguments[0] == "-v" || arguments[0] == "--version");
+  return asks ? std::string(kafka_version) : "";
 }
+
+constexpr Option transactions_connection[] = {
+    {.name = "--bootstrap-server",
+     .value = "BOOTSTRAP_SERVER",
+     .required = true,
+     .help = "The addresses of one or more brokers: host:port,..."},
+    {.name = "--command-config", .value = "COMMAND_CONFIG", .help = "A file with Java client properties."}};
 
 std::unexpected<Error> failed_to(std::string_view what, const Error& error) {
   return mistake("Failed to {}: {}", what, error.message);
@@ -184,7 +148,7 @@ Result<void> abort_named(Invocation& run) {
   producer.coordinator_epoch = std::max(producer.coordinator_epoch, 0);
   const auto done = abort_transaction(run.admin(), partition, producer);
   if (!done) return failed_to("abort transaction " + abort_text(partition, producer), done.error());
-  if (has_own_name())
+  if (run.is_native())
     run.print("Aborted the transaction of producer {} in {}.\n", producer.producer_id, partition.text());
   return {};
 }
@@ -247,10 +211,11 @@ Result<void> act_on_transactions(Invocation& run, std::string_view command) {
   if (command == "describe") return print_transaction(run);
   if (command == "describe-producers") return print_producers(run);
   if (command == "find-hanging") return find_hanging(run);
+  if (command == "repair") return repair_transactions(run);
   on_interrupt_say("If the request was sent, the transaction is still aborted.");
   if (command == "abort") return abort_named(run);
   const auto done = fence_producer(run.admin(), run.value("transactionalId"));
-  if (done && has_own_name()) run.print("Fenced the producer of {}.\n", for_output(run.value("transactionalId")));
+  if (done && run.is_native()) run.print("Fenced the producer of {}.\n", run.for_output(run.value("transactionalId")));
   return done ? done
               : failed_to(fmt::format("force terminate transactionalId `{}`", run.value("transactionalId")),
                           done.error());
@@ -258,19 +223,92 @@ Result<void> act_on_transactions(Invocation& run, std::string_view command) {
 
 }  // namespace
 
-Manual transactions_manual() { return transactions_line().manual(); }
+ToolSpec transactions_spec() {
+  const auto required = [](Option option) {
+    option.required = true;
+    return option;
+  };
+  const Option topic = {.name = "--topic", .value = "TOPIC", .help = "The topic."},
+               partition = {.name = "--partition",
+                            .value = "PARTITION",
+                            .type = Option::Type::int32,
+                            .help = "The partition number."};
+  const Option broker = {.name = "--broker-id",
+                         .value = "BROKER_ID",
+                         .type = Option::Type::int32,
+                         .help = "Queries the replicas on this broker instead of the leaders."};
+  std::vector<Command> commands{
+      {"list",
+       "Lists transactional ids and their states.",
+       {{.name = "--duration-filter",
+         .value = "DURATION_FILTER",
+         .type = Option::Type::int64,
+         .help = "Lists only transactions that have been open for more than this many milliseconds."},
+        {.name = "--transactional-id-pattern",
+         .value = "TRANSACTIONAL_ID_PATTERN",
+         .help = "Lists only ids that match this regular expression."},
+        json_option}},
+      {"describe",
+       "Shows one transaction.",
+       {{.name = "--transactional-id", .value = "TRANSACTIONAL_ID", .required = true, .help = "The transactional id."},
+        json_option}},
+      {"describe-producers",
+       "Shows the active producers of a partition.",
+       {broker, required(topic), required(partition), json_option}},
+      {"abort",
+       "Aborts a hanging transaction in one partition.",
+       {required(topic),
+        required(partition),
+        {.name = "--start-offset",
+         .value = "START_OFFSET",
+         .type = Option::Type::int64,
+         .help = "The first offset of the transaction."},
+        {.name = "--producer-id",
+         .value = "PRODUCER_ID",
+         .type = Option::Type::int64,
+         .help = "The producer id, instead of --start-offset. Requires both epochs."},
+        {.name = "--producer-epoch",
+         .value = "PRODUCER_EPOCH",
+         .type = Option::Type::int32,
+         .help = "The producer epoch. Requires --producer-id."},
+        {.name = "--coordinator-epoch",
+         .value = "COORDINATOR_EPOCH",
+         .type = Option::Type::int32,
+         .help = "The coordinator epoch. Requires --producer-id."}}},
+      {"find-hanging",
+       "Finds transactions that are open in a partition but not at their coordinator.",
+       {broker,
+        {.name = "--max-transaction-timeout",
+         .value = "MAX_TRANSACTION_TIMEOUT",
+         .type = Option::Type::int32,
+         .help = "The age in minutes from which a transaction is checked. Default: 15."},
+        topic,
+        partition,
+        json_option}},
+      {"forceTerminateTransaction",
+       "Fences a producer and aborts its open transaction.",
+       {{.name = "--transactionalId", .value = "TRANSACTIONALID", .required = true, .help = "The transactional id."}}}};
+  commands.push_back({.name = "repair",
+                      .help = "Ends every open transaction, and makes the coordinators' producer epochs fit the "
+                              "partitions. Run it after a restore from snapshots, before any producer starts.",
+                      .options = {{.name = "--yes", .help = "Does it. Without this option, nothing is changed."}},
+                      .is_own = true});
+  for (Command& command : commands)
+    command.options.insert(command.options.begin(), std::begin(transactions_connection),
+                           std::end(transactions_connection));
+  return {
+      .program = "kafka-transactions.sh",
+      .purpose = "Shows transactions and producers. Finds and aborts hanging transactions.",
+      .commands = std::move(commands),
+      .script = {.connection_may_precede_command = true, .help_exit_code = 1, .version_for = transactions_version_for},
+      .native = {.changes_cluster = without("list describe describe-producers find-hanging"),
+                 .examples = {
+                     {"List all transactions", "castellan transactions list"},
+                     {"Find hanging transactions on broker 1", "castellan transactions find-hanging --broker-id 1"}}}};
+}
 
-int run_transactions(std::span<const std::string> arguments, Environment& environment) {
-  if (!arguments.empty() && (arguments[0] == "-v" || arguments[0] == "--version"))
-    return end_with(0, fmt::format("{}\n", kafka_version), environment);
-  const Parsed parsed = transactions_line().parse(command_first(arguments, transactions_connection), environment.files);
-  if (parsed.exit_code) {
-    end_with(*parsed.exit_code, parsed.message, environment);
-    return 1;  // after help too, as Kafka's
-  }
-  FlagValues given;
-  for (const auto& [option, values] : parsed.given) given.given[option.substr(2)] = values;
-  Invocation run(std::move(given), environment);
+int run_transactions(Parsed& parsed, Environment& environment) {
+  Invocation run(parsed, environment);
   return run.end(act_on_transactions(run, parsed.command));
 }
 

@@ -6,75 +6,13 @@
 #include <ostream>
 
 #include "tools/admin_connection.h"
+#include "tools/arguments/parse.h"
 #include "tools/balance/commands.h"
 #include "tools/tools.h"
 
 namespace castellan::cli {
 
 namespace {
-
-CommandLine balance_command_line() {
-  using enum Option::Kind;
-  using enum Option::Type;
-  const Option server{
-      "--bootstrap-server", "", value, true, 1, "A comma-separated list of host:port pairs of brokers."};
-  const Option config{"--command-config", "", value, false, 0, "A file with client properties."};
-  const Option from{"--from", "", value, true, 1, "A file from `status --json`, for a dry run without a cluster."};
-  const Option json{"--json", "", flag, false, 0, "Prints the result as JSON, and all text to standard error."};
-  const Option brokers{"--brokers", "", value, true, 0, "The ids of the brokers, such as 4,5."};
-  const Option log_dir{"--log-dir", "", value, false, 0, "Selects one log directory of the broker."};
-  const Option exclude{
-      "--exclude-topics", "", value, false, 0, "A regular expression for topics that move only to empty a broker."};
-  const Option timeout{
-      "--timeout", "", value, false, 0, "The time limit: seconds, or a time such as 10m. Default: none.", seconds};
-  const Option disk_limit{
-      "--disk-limit", "", value,
-      false,          0,  "No move fills a disk beyond this percentage. Default: the cluster's setting, or 85.",
-      int32};
-  const auto moving = [&](std::vector<Option> own) {
-    own.insert(
-        own.end(),
-        {server,
-         from,
-         config,
-         {"--dry-run", "", flag, false, 0, "Prints the plan, and changes nothing."},
-         json,
-         {"--throttle", "", value, false, 0,
-          "The bytes per second for each broker and direction, such as 50MB or 1GiB. Default: the cluster's setting, "
-          "or 50MiB.",
-          bytes},
-         {"--max-moves", "", value, false, 0,
-          "The number of replicas that a broker receives at a time. Default: the cluster's setting, or 8.", int32},
-         disk_limit,
-         exclude,
-         timeout});
-    return own;
-  };
-  return {
-      "castellan balance",
-      "Moves replicas and leaders between brokers. It works with Apache Kafka clusters too. The exit code is 0 if "
-      "the work is done or safe, 2 if it is refused, unsafe or unfinished, and 1 after an error.",
-      {{"status",
-        "Shows each broker's load, the running moves and stuck partitions.",
-        {server, from, config, json, disk_limit, exclude}},
-       {"rebalance", "Balances racks, disks, bytes, replicas and leaders.", moving({})},
-       {"drain", "Cordons brokers or a log directory, and moves all replicas off them.", moving({brokers, log_dir})},
-       {"undrain", "Removes the cordon of brokers.", {brokers, log_dir, server, config, json, timeout}},
-       {"decommission", "Drains brokers, waits until they are stopped, and unregisters them.", moving({brokers})},
-       {"replication-factor", "Changes the replication factor of topics.",
-        moving({{"--topics", "", value, true, 0, "A regular expression for the whole names of the topics."},
-                {"--to", "", value, true, 0, "The new replication factor.", int32}})},
-       {"can-stop",
-        "Checks that each partition keeps min.insync.replicas, and the quorum its majority, without these nodes.",
-        {brokers,
-         server,
-         from,
-         config,
-         json,
-         timeout,
-         {"--exclude-topics", "", value, false, 0, "A regular expression for topics that may become unavailable."}}},
-       {"cancel", "Cancels all reassignments, and removes the balancer's throttles.", {server, config, json}}}};
-}
 
 Result<void> run_balance_command(balancer::Session& session, std::optional<client::ClusterOptions> connection) {
   TRY_VOID(session.open(std::move(connection)));
@@ -92,18 +30,113 @@ Result<void> run_balance_command(balancer::Session& session, std::optional<clien
 
 Result<void> balancer::run_for_chart(Names arguments, client::ClusterOptions connection, Environment& environment) {
   arguments.emplace_back("--bootstrap-server=unused");
-  const Parsed parsed = balance_command_line().parse(arguments, environment.files);
-  if (parsed.exit_code) return fail(ErrorCode::INVALID_REQUEST, "{}", parsed.message);
-  Session session(parsed, environment);
+  const ToolSpec spec = balance_spec();
+  const Call call = parse(spec, arguments, environment.reporter, environment.files);
+  if (call.ending) return fail(ErrorCode::INVALID_REQUEST, "{}", call.ending->message);
+  Session session(call.parsed, environment);
   session.is_for_chart = true;
   return run_balance_command(session, std::move(connection));
 }
 
-Manual balance_manual() { return balance_command_line().manual(); }
+ToolSpec balance_spec() {
+  const Option server{.name = "--bootstrap-server",
+                      .value = "BOOTSTRAP_SERVER",
+                      .required = true,
+                      .exclusive_group = 1,
+                      .help = "A comma-separated list of host:port pairs of brokers."};
+  const Option config{.name = "--command-config", .value = "COMMAND_CONFIG", .help = "A file with client properties."};
+  const Option from{.name = "--from",
+                    .value = "FROM",
+                    .required = true,
+                    .exclusive_group = 1,
+                    .help = "A file from `status --json`, for a dry run without a cluster."};
+  const Option json{.name = "--json", .help = "Prints the result as JSON, and all text to standard error."};
+  const Option brokers{
+      .name = "--brokers", .value = "BROKERS", .required = true, .help = "The ids of the brokers, such as 4,5."};
+  const Option log_dir{.name = "--log-dir", .value = "LOG_DIR", .help = "Selects one log directory of the broker."};
+  const Option exclude{.name = "--exclude-topics",
+                       .value = "EXCLUDE_TOPICS",
+                       .help = "A regular expression for topics that move only to empty a broker."};
+  const Option timeout{.name = "--timeout",
+                       .value = "TIMEOUT",
+                       .type = Option::Type::seconds,
+                       .help = "The time limit: seconds, or a time such as 10m. Default: none."};
+  const Option disk_limit{
+      .name = "--disk-limit",
+      .value = "DISK_LIMIT",
+      .type = Option::Type::int32,
+      .help = "No move fills a disk beyond this percentage. Default: the cluster's setting, or 85."};
+  const auto moving = [&](std::vector<Option> own) {
+    own.insert(
+        own.end(),
+        {server,
+         from,
+         config,
+         {.name = "--dry-run", .help = "Prints the plan, and changes nothing."},
+         json,
+         {.name = "--throttle",
+          .value = "THROTTLE",
+          .type = Option::Type::bytes,
+          .help = "The bytes per second for each broker and direction, such as 50MB or 1GiB. Default: the cluster's "
+                  "setting, "
+                  "or 50MiB."},
+         {.name = "--max-moves",
+          .value = "MAX_MOVES",
+          .type = Option::Type::int32,
+          .help = "The number of replicas that a broker receives at a time. Default: the cluster's setting, or 8."},
+         disk_limit,
+         exclude,
+         timeout});
+    return own;
+  };
+  return {
+      .program = "castellan balance",
+      .purpose =
+          "Moves replicas and leaders between brokers. It works with Apache Kafka clusters too. The exit code is 0 if "
+          "the work is done or safe, 2 if it is refused, unsafe or unfinished, and 1 after an error.",
+      .commands =
+          {{"status",
+            "Shows each broker's load, the running moves and stuck partitions.",
+            {server, from, config, json, disk_limit, exclude}},
+           {"rebalance", "Balances racks, disks, bytes, replicas and leaders.", moving({})},
+           {"drain", "Cordons brokers or a log directory, and moves all replicas off them.",
+            moving({brokers, log_dir})},
+           {"undrain", "Removes the cordon of brokers.", {brokers, log_dir, server, config, json, timeout}},
+           {"decommission", "Drains brokers, waits until they are stopped, and unregisters them.", moving({brokers})},
+           {"replication-factor", "Changes the replication factor of topics.",
+            moving({{.name = "--topics",
+                     .value = "TOPICS",
+                     .required = true,
+                     .help = "A regular expression for the whole names of the topics."},
+                    {.name = "--to",
+                     .value = "TO",
+                     .type = Option::Type::int32,
+                     .required = true,
+                     .help = "The new replication factor."}})},
+           {"can-stop",
+            "Checks that each partition keeps min.insync.replicas, and the quorum its majority, without these nodes.",
+            {brokers,
+             server,
+             from,
+             config,
+             json,
+             timeout,
+             {.name = "--exclude-topics",
+              .value = "EXCLUDE_TOPICS",
+              .help = "A regular expression for topics that may become unavailable."}}},
+           {"cancel", "Cancels all reassignments, and removes the balancer's throttles.", {server, config, json}}},
+      .script = {.connection_may_precede_command = true},
+      .native = {
+          .changes_cluster = without("status can-stop --dry-run"),
+          .takes_address = without("--from"),
+          .examples = {{"Show the load of each broker", "castellan balance status"},
+                       {"Balance the cluster at 50 MB per second, for at most ten minutes",
+                        "castellan balance rebalance --throttle 50MB --timeout 10m"},
+                       {"Show the moves that would empty broker 3", "castellan balance drain --brokers 3 --dry-run"},
+                       {"Check whether broker 3 can stop safely", "castellan balance can-stop --brokers 3"}}}};
+}
 
-int run_balance(std::span<const std::string> arguments, Environment& environment) {
-  const Parsed parsed = balance_command_line().parse(command_first(arguments, connection_options()), environment.files);
-  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
+int run_balance(Parsed& parsed, Environment& environment) {
   balancer::Session session(parsed, environment);
   const auto done = run_balance_command(session, std::nullopt);
   clear_progress();

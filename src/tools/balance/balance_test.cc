@@ -20,7 +20,7 @@ Output run_on(std::string_view model, std::vector<std::string> arguments) {
   io::MemoryFileSystem files;
   EXPECT_TRUE(files.replace_file("/model.json", to_bytes(as_bytes(model))));
   arguments.insert(arguments.end(), {"--from", "/model.json"});
-  return output_of(run_balance, files, arguments);
+  return output_of("balance", files, arguments);
 }
 
 TEST(Balance, prints_a_plan_as_text_or_as_a_reassignment_file) {

@@ -13,7 +13,7 @@ Result<void> can_stop(Session& session) {
     TRY(const Survey survey, survey_cluster(session));
     TRY(const Names reasons, objections_to_stop(session, survey));
     if (reasons.empty()) break;
-    if (!session.parsed.has("--timeout") || session.is_offline()) return refuse_for(reasons);
+    if (!session.parsed.has("timeout") || session.is_offline()) return refuse_for(reasons);
     if (session.is_progress_due()) session.show_progress("Waiting. " + reasons.front());
     TRY_VOID(session.pause(fmt::format("{}", fmt::join(reasons, "\n"))));
   }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "tools/balance/survey.h"
+#include "tools/environment.h"
 #include "tools/json.h"
 
 namespace castellan::cli::balancer {

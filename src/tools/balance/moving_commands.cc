@@ -219,7 +219,7 @@ Result<void> rebalance(Session& session) {
 }
 
 Result<void> drain(Session& session) {
-  const auto path = session.parsed.value("--log-dir");
+  const auto path = session.parsed.find("log-dir");
   if (!path) return empty_brokers(session);
   if (session.is_offline() || session.brokers.size() > 1)
     return fail(ErrorCode::INVALID_REQUEST, "--log-dir needs --bootstrap-server, and exactly one broker");
@@ -250,20 +250,20 @@ Result<void> decommission(Session& session) {
 }
 
 Result<void> set_replication_factor(Session& session) {
-  const auto factor = static_cast<size_t>(session.parsed.number("--to", 0));
+  const auto factor = static_cast<size_t>(session.parsed.integer("to", 0));
   std::set<std::string> names;
   const auto plan = [&](Survey& survey) -> Result<balance::Plan> {
-    TRY(std::vector<bool> topics, match_topics(session.parsed.value("--topics"), "--topics", survey.model));
+    TRY(std::vector<bool> topics, match_topics(session.parsed.find("topics"), "--topics", survey.model));
     for (size_t at = 0; at < topics.size(); ++at) {
       topics[at] = topics[at] && !survey.model.topics[at].excluded;
       if (topics[at]) names.insert(survey.model.topics[at].name);
     }
     if (names.empty()) {
       return fail(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "--topics {} matches no topic. It must match a whole name",
-                  session.parsed.value("--topics").value_or(""));
+                  session.parsed.find("topics").value_or(""));
     }
     balance::Plan made = plan_replication_factor(survey.model, session.settings, topics, factor);
-    TRY_VOID(check_internal_topics(survey.model, made, session.parsed.value("--topics").value_or("")));
+    TRY_VOID(check_internal_topics(survey.model, made, session.parsed.find("topics").value_or("")));
     return made;
   };
   const auto concerns = [&](const Partition& key, const Reassignment& /*move*/) { return names.contains(key.topic); };
@@ -280,7 +280,7 @@ Result<void> undrain(Session& session) {
       return fail(refusal, "Broker {} is fenced. Only a running broker can remove its cordon, so start it first.", id);
   }
   for (const int32_t id : session.brokers) {
-    TRY_VOID(uncordon(session, id, session.parsed.value("--log-dir")));
+    TRY_VOID(uncordon(session, id, session.parsed.find("log-dir")));
     session.say(fmt::format("The cordon of broker {} is removed.", id));
   }
   return Throttles(session).remove_unneeded();

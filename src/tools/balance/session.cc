@@ -19,10 +19,10 @@ namespace {
 constexpr std::chrono::milliseconds poll_interval{200};
 constexpr std::chrono::seconds progress_line_interval{10};
 
-Result<int64_t> positive(const Parsed& parsed, OptionName option, int64_t otherwise) {
-  const int64_t value = parsed.number(option, otherwise);
+Result<int64_t> positive(const Parsed& parsed, FlagName option, int64_t otherwise) {
+  const int64_t value = parsed.integer(option, otherwise);
   if (value > 0) return value;
-  return fail(ErrorCode::INVALID_REQUEST, "{} is {}, but must be at least 1", std::string_view(option), value);
+  return fail(ErrorCode::INVALID_REQUEST, "--{} is {}, but must be at least 1", std::string_view(option), value);
 }
 
 }  // namespace
@@ -33,23 +33,23 @@ Result<void> refuse_for(const Names& lines) {
 }
 
 Result<void> Session::read_options() {
-  if (parsed.has("--exclude-topics")) excluded_topics = parsed.value("--exclude-topics");
-  TRY(throttle, positive(parsed, "--throttle", throttle));
-  TRY(const int64_t max_moves, positive(parsed, "--max-moves", settings.max_moves_per_broker));
+  if (parsed.has("exclude-topics")) excluded_topics = parsed.find("exclude-topics");
+  TRY(throttle, positive(parsed, "throttle", throttle));
+  TRY(const int64_t max_moves, positive(parsed, "max-moves", settings.max_moves_per_broker));
   settings.max_moves_per_broker = static_cast<int>(max_moves);
-  TRY(const int64_t disk_limit, positive(parsed, "--disk-limit", settings.disk_limit_percent));
+  TRY(const int64_t disk_limit, positive(parsed, "disk-limit", settings.disk_limit_percent));
   if (disk_limit > 100)
     return fail(ErrorCode::INVALID_REQUEST, "--disk-limit is {}, but must be at most 100", disk_limit);
   settings.disk_limit_percent = static_cast<int>(disk_limit);
-  TRY(const int64_t seconds, positive(parsed, "--timeout", 1));
-  TRY_VOID(positive(parsed, "--to", 1));
-  if (parsed.has("--timeout")) deadline_ = client::Deadline::in(std::chrono::seconds(seconds));
-  for (const std::string& item : config::split_list(parsed.value("--brokers").value_or(""))) {
+  TRY(const int64_t seconds, positive(parsed, "timeout", 1));
+  TRY_VOID(positive(parsed, "to", 1));
+  if (parsed.has("timeout")) deadline_ = client::Deadline::in(std::chrono::seconds(seconds));
+  for (const std::string& item : config::split_list(parsed.find("brokers").value_or(""))) {
     const auto id = parse_number<int32_t>(item);
     if (!id) return fail(ErrorCode::INVALID_REQUEST, "--brokers has '{}', which is no id. Give a list like 4,5", item);
     if (!balance::contains(brokers, *id)) brokers.push_back(*id);
   }
-  if (parsed.has("--brokers") && brokers.empty())
+  if (parsed.has("brokers") && brokers.empty())
     return fail(ErrorCode::INVALID_REQUEST, "--brokers names no broker. Give a list like 4,5");
   return {};
 }
@@ -113,8 +113,8 @@ balance::Owner Session::owner() const {
   Ids sorted = brokers;
   std::ranges::sort(sorted);
   const std::string verb = parsed.command == "decommission" ? "drain" : parsed.command;
-  return balance::owner_for_goal(fmt::format("{} {} {} {}", verb, ids_text(sorted),
-                                             parsed.value("--topics").value_or(""), parsed.number("--to", 0)));
+  return balance::owner_for_goal(
+      fmt::format("{} {} {} {}", verb, ids_text(sorted), parsed.find("topics").value_or(""), parsed.integer("to", 0)));
 }
 
 std::string Session::connection_trouble() const {

@@ -11,7 +11,8 @@
 #include "client/admin/topics.h"
 #include "metadata/balance/planner.h"
 #include "metadata/balance/throttle_marks.h"
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
+#include "tools/environment.h"
 #include "tools/terminal.h"
 
 namespace castellan::cli::balancer {
@@ -40,9 +41,9 @@ class Session {
   // marked, so that the chart removes them when the broker is wanted again.
   bool is_for_chart = false;
 
-  bool is_offline() const { return parsed.has("--from"); }
-  bool is_dry_run() const { return is_offline() || parsed.has("--dry-run"); }
-  bool prints_json() const { return parsed.has("--json"); }
+  bool is_offline() const { return parsed.has("from"); }
+  bool is_dry_run() const { return is_offline() || parsed.has("dry-run"); }
+  bool prints_json() const { return parsed.has("json"); }
   // Returns the same owner for commands with the same goal. Limits, such as the throttle, are no part of the goal.
   balance::Owner owner() const;
   Admin& admin() { return *admin_; }

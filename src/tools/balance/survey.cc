@@ -96,7 +96,7 @@ Names hidden_topics(const Survey& survey, const Samples& first, const Samples& s
 }
 
 Result<balance::Model> read_model(Session& session) {
-  const std::string path = session.parsed.value("--from").value_or("");
+  const std::string path = session.parsed.find("from").value_or("");
   // A million partitions take 200 MB, which is more than read_input allows for a regular file.
   constexpr uint64_t max_bytes = uint64_t{4} << 30;
   const bool is_pipe = is_stream(path);

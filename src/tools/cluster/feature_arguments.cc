@@ -9,44 +9,22 @@
 
 #include "tools/admin_connection.h"
 #include "tools/storage/features.h"
+#include "tools/tools.h"
 #include "tools/version.h"
 
 namespace castellan::cli {
 namespace {
 
-struct CommandSpelling {
-  std::string_view word;
-  std::string_view command;
-};
-
-constexpr std::array command_spellings = std::to_array<CommandSpelling>({
-    {"describe", "describe"},
-    {"upgrade", "upgrade"},
-    {"downgrade", "downgrade"},
-    {"disable", "disable"},
-    {"version-mapping", "version-mapping"},
-    {"feature-dependencies", "feature-dependencies"},
-    {"--describe", "describe"},
-    {"--upgrade", "upgrade"},
-    {"--upgrade-all", "upgrade"},
-    {"--downgrade", "downgrade"},
-    {"--downgrade-all", "downgrade"},
-});
-
-// Whether the next argument is this one's value, and so no command.
-bool is_followed_by_value(std::string_view argument) {
-  constexpr std::array options =
-      std::to_array<std::string_view>({"--bootstrap-server", "--bootstrap-controller", "--command-config", "--feature",
-                                       "--metadata", "--release-version", "--node-id"});
-  return argument.size() > 2 &&
-         std::ranges::any_of(options, [&](std::string_view option) { return option.starts_with(argument); });
-}
-
-Parsed ends_with_message(int exit_code, std::string message) {
-  Parsed parsed;
-  parsed.exit_code = exit_code;
-  parsed.message = std::move(message);
-  return parsed;
+// --version without a level asks for the program's version. Beside a change it is an error, because exit code 0 would
+// say that the change was made.
+std::string features_version_for(std::span<const std::string> arguments) {
+  const auto version = std::ranges::find(arguments, "--version");
+  if (version == arguments.end() || (version + 1 != arguments.end() && !version[1].starts_with("--"))) return {};
+  const auto is_other_command = [](std::string_view word) {
+    if (word.starts_with("--")) return word.starts_with("--upgrade") || word.starts_with("--downgrade");
+    return word != "describe" && std::ranges::contains(command_names(features_spec()), word);
+  };
+  return std::ranges::any_of(arguments, is_other_command) ? "" : std::string(kafka_version);
 }
 
 Result<void> add_requested_level(image::FeatureLevels& levels, const std::string& name, int16_t level) {
@@ -56,7 +34,7 @@ Result<void> add_requested_level(image::FeatureLevels& levels, const std::string
 
 // --feature NAME=LEVEL, or pairs of --feature NAME --version LEVEL.
 Result<void> add_named_features(const Parsed& parsed, image::FeatureLevels& levels) {
-  const auto &features = parsed.values("--feature"), &versions = parsed.values("--version");
+  const auto &features = parsed.values("feature"), &versions = parsed.values("version");
   if (!versions.empty() && versions.size() != features.size())
     return fail(ErrorCode::INVALID_REQUEST,
                 "Each --version needs exactly one --feature, but there are {} and {}. Or write --feature NAME=LEVEL.",
@@ -103,86 +81,97 @@ image::FeatureLevels known_levels(const wire::ApiVersionsResponse& cluster) {
 
 }  // namespace
 
-CommandLine features_command_line() {
-  using enum Option::Kind;
-  const Option metadata{"--metadata", "", value, false, 0, "Deprecated. The name of a metadata.version level."};
-  const Option release{"--release-version",
-                       "",
-                       value,
-                       false,
-                       0,
-                       "Sets all features to the levels of this release. version-mapping shows those levels."};
-  const Option feature{"--feature", "", repeated, false, 0, "A feature and its level, as feature=level."};
-  const Option dry_run{"--dry-run", "", flag, false, 0, "Validates the change without applying it."};
-  const Option unsafe{"--unsafe", "", flag, false, 0, "Applies the change even if it loses metadata."};
-  const Option force = alias_option("--force", flag, "The same as --unsafe.");
-  const Option version = alias_option(
-      "--version", repeated, "The level of a --feature that is given without one. Give one for each --feature.");
-  const auto stands_for_command = [](std::string_view name) {
-    return alias_option(name, flag, "Another spelling of the command.");
-  };
-  const Option upgrade_all =
-      alias_option("--upgrade-all", flag,
-                   "Raises every feature except kraft.version to its highest stable level. Needs no command.");
-  const Option downgrade_all =
-      alias_option("--downgrade-all", flag,
-                   "Lowers every feature to the highest stable level that this tool knows. Needs no command.");
+ToolSpec features_spec() {
+  const Option metadata{
+      .name = "--metadata", .value = "METADATA", .help = "Deprecated. The name of a metadata.version level."};
+  const Option release{.name = "--release-version",
+                       .value = "RELEASE_VERSION",
+                       .help = "Sets all features to the levels of this release. version-mapping shows those levels."};
+  const Option feature{
+      .name = "--feature", .value = "FEATURE", .repeated = true, .help = "A feature and its level, as feature=level."};
+  const Option dry_run{.name = "--dry-run", .help = "Validates the change without applying it."};
+  const Option unsafe{.name = "--unsafe", .help = "Applies the change even if it loses metadata."};
+  const Option force = {.name = "--force", .help = "The same as --unsafe.", .is_alias = true};
+  const Option version = {.name = "--version",
+                          .value = "VERSION",
+                          .repeated = true,
+                          .help = "The level of a --feature that is given without one. Give one for each --feature.",
+                          .is_alias = true};
+  const Option upgrade_all = {
+      .name = "--upgrade-all",
+      .help = "Raises every feature except kraft.version to its highest stable level. Needs no command.",
+      .selects_command = true,
+      .is_alias = true};
+  const Option downgrade_all = {
+      .name = "--downgrade-all",
+      .help = "Lowers every feature to the highest stable level that this tool knows. Needs no command.",
+      .selects_command = true,
+      .is_alias = true};
   return {
-      "kafka-features",
-      "Shows and changes the feature levels of a cluster, such as metadata.version.",
-      {{"describe", "Shows the supported and finalized level of each feature.",
-        with_connection({{"--node-id", "", value, false, 0, "The node to query. Default: any node."},
+      .program = "kafka-features",
+      .purpose = "Shows and changes the feature levels of a cluster, such as metadata.version.",
+      .commands = {{"describe", "Shows the supported and finalized level of each feature.",
+                    with_connection(
+                        {{.name = "--node-id", .value = "NODE_ID", .help = "The node to query. Default: any node."},
                          json_option,
-                         stands_for_command("--describe")})},
-       {"upgrade", "Raises the level of features.",
-        with_connection({metadata, release, feature, dry_run, version, upgrade_all, stands_for_command("--upgrade")})},
-       {"downgrade", "Lowers the level of features.",
-        with_connection({metadata, release, feature, unsafe, dry_run, force, version, downgrade_all,
-                         stands_for_command("--downgrade")})},
-       {"disable", "Sets features to level 0.",
-        with_connection({{"--feature", "", repeated, false, 0, "A feature to disable."}, unsafe, dry_run, force})},
-       {"version-mapping", "Shows the feature levels of a release.", with_connection({release})},
-       {"feature-dependencies", "Shows which other feature levels a feature level requires.",
-        with_connection({{"--feature", "", repeated, true, 0, "A feature and its level, as feature=level."}})}}};
-}
-
-Parsed parse_features_arguments(std::span<const std::string> arguments, const io::FileSystem& files) {
-  const CommandLine line = features_command_line();
-  std::vector<std::string> rest;
-  const CommandSpelling* first = nullptr;
-  bool has_command_flag = false;
-  for (size_t at = 0; at < arguments.size(); ++at) {
-    const auto* spelling = std::ranges::find(command_spellings, arguments[at], &CommandSpelling::word);
-    const bool is_command =
-        spelling != command_spellings.end() && (at == 0 || !is_followed_by_value(arguments[at - 1]));
-    const bool is_flag = is_command && spelling->word != spelling->command;
-    if (!is_command || is_flag) rest.push_back(arguments[at]);
-    if (!is_command) continue;
-    has_command_flag |= is_flag;
-    if (first == nullptr) first = spelling;
-    if (has_command_flag && first->command != spelling->command)
-      return ends_with_message(
-          1, line.error_text(fmt::format("{} and {} disagree: give one of them", first->word, spelling->word)));
-  }
-  const auto version = std::ranges::find(arguments, "--version");
-  const bool lacks_level =
-      version != arguments.end() && (version + 1 == arguments.end() || version[1].starts_with("--"));
-  // Beside a change it is an error, and exit code 0 would say that the change was made.
-  if (lacks_level && (first == nullptr || first->command == "describe"))
-    return ends_with_message(0, fmt::format("{}\n", kafka_version));
-  if (!has_command_flag) return line.parse(command_first(arguments, connection_options()), files);
-  rest.emplace(rest.begin(), first->command);
-  return line.parse(rest, files);
+                         {.name = "--describe",
+                          .help = "Another spelling of the command.",
+                          .selects_command = true,
+                          .is_alias = true}})},
+                   {"upgrade", "Raises the level of features.",
+                    with_connection({metadata,
+                                     release,
+                                     feature,
+                                     dry_run,
+                                     version,
+                                     upgrade_all,
+                                     {.name = "--upgrade",
+                                      .help = "Another spelling of the command.",
+                                      .selects_command = true,
+                                      .is_alias = true}})},
+                   {"downgrade", "Lowers the level of features.",
+                    with_connection({metadata,
+                                     release,
+                                     feature,
+                                     unsafe,
+                                     dry_run,
+                                     force,
+                                     version,
+                                     downgrade_all,
+                                     {.name = "--downgrade",
+                                      .help = "Another spelling of the command.",
+                                      .selects_command = true,
+                                      .is_alias = true}})},
+                   {"disable", "Sets features to level 0.",
+                    with_connection(
+                        {{.name = "--feature", .value = "FEATURE", .repeated = true, .help = "A feature to disable."},
+                         unsafe,
+                         dry_run,
+                         force})},
+                   {"version-mapping", "Shows the feature levels of a release.", with_connection({release})},
+                   {"feature-dependencies", "Shows which other feature levels a feature level requires.",
+                    with_connection({{.name = "--feature",
+                                      .value = "FEATURE",
+                                      .required = true,
+                                      .repeated = true,
+                                      .help = "A feature and its level, as feature=level."}})}},
+      .script = {.connection_may_precede_command = true, .version_for = features_version_for},
+      .native = {
+          .changes_cluster = with("upgrade downgrade disable --upgrade --upgrade-all --downgrade --downgrade-all"),
+          .takes_address = without("version-mapping feature-dependencies"),
+          .examples = {{"Show the feature levels", "castellan features describe"},
+                       {"Check an upgrade to the levels of a release",
+                        "castellan features upgrade --release-version 4.4 --dry-run"}}}};
 }
 
 Result<image::FeatureLevels> requested_levels(const Parsed& parsed, std::ostream& out) {
   image::FeatureLevels levels;
-  const bool names_features = parsed.has("--metadata") || parsed.has("--feature") || parsed.has("--version");
-  const auto release = parsed.value("--release-version");
-  for (const OptionName all : OptionNames{"--upgrade-all", "--downgrade-all"}) {
+  const bool names_features = parsed.has("metadata") || parsed.has("feature") || parsed.has("version");
+  const auto release = parsed.find("release-version");
+  for (const FlagName all : FlagNames{"upgrade-all", "downgrade-all"}) {
     if (!parsed.has(all)) continue;
     if (!names_features && !release) return levels;
-    return fail(ErrorCode::INVALID_REQUEST, "Can not specify {} with other feature flags.", all);
+    return fail(ErrorCode::INVALID_REQUEST, "Can not specify --{} with other feature flags.", all);
   }
   if (release) {
     if (names_features)
@@ -193,13 +182,13 @@ Result<image::FeatureLevels> requested_levels(const Parsed& parsed, std::ostream
     if (parsed.command == "upgrade") std::erase_if(levels, [](const auto& entry) { return entry.second == 0; });
     return levels;
   }
-  if (const auto metadata = parsed.value("--metadata")) {
+  if (const auto metadata = parsed.find("metadata")) {
     out << " `metadata` flag is deprecated and may be removed in a future release.\n";
     TRY(const auto version, image::MetadataVersion::parse(*metadata, true));
     levels.emplace(image::metadata_version_feature, version.level());
   }
   if (parsed.command == "disable") {
-    for (const std::string& name : parsed.values("--feature")) TRY_VOID(add_requested_level(levels, name, 0));
+    for (const std::string& name : parsed.values("feature")) TRY_VOID(add_requested_level(levels, name, 0));
   } else {
     TRY_VOID(add_named_features(parsed, levels));
   }
@@ -210,9 +199,9 @@ Result<image::FeatureLevels> requested_levels(const Parsed& parsed, std::ostream
 
 void fit_levels_to_cluster(const Parsed& parsed, const wire::ApiVersionsResponse& cluster,
                            image::FeatureLevels& levels) {
-  if (parsed.has("--upgrade-all")) levels = highest_levels(cluster);
-  else if (parsed.has("--downgrade-all")) levels = known_levels(cluster);
-  else if (!parsed.has("--release-version")) return;
+  if (parsed.has("upgrade-all")) levels = highest_levels(cluster);
+  else if (parsed.has("downgrade-all")) levels = known_levels(cluster);
+  else if (!parsed.has("release-version")) return;
   std::erase_if(levels, [&](const auto& entry) {
     const auto& [name, level] = entry;
     const int16_t current = finalized_level(cluster, name);

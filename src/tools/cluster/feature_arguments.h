@@ -4,11 +4,10 @@
 // The command line of kafka-features.sh, in the spellings of Apache Kafka and of KIP-584 and KIP-778, and the levels
 // that it asks for.
 //
-//   const Parsed parsed = parse_features_arguments(arguments, files);
 //   TRY(auto levels, requested_levels(parsed, out));
 //   fit_levels_to_cluster(parsed, versions, levels);
 //
-// Pure, but for the files that `@` names. Errors describe invalid arguments.
+// Pure. Errors describe invalid arguments.
 
 #pragma once
 
@@ -16,14 +15,9 @@
 
 #include "metadata/image/metadata_version.h"
 #include "protocol/wire/messages/api_versions_response.h"
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
 
 namespace castellan::cli {
-
-CommandLine features_command_line();
-
-// A flag such as --upgrade stands for its command. --version without a level ends with the program's version.
-Parsed parse_features_arguments(std::span<const std::string> arguments, const io::FileSystem& files);
 
 // For upgrade, downgrade and disable. The notice about a deprecated flag goes to `out`.
 Result<image::FeatureLevels> requested_levels(const Parsed& parsed, std::ostream& out);

@@ -2,6 +2,7 @@
 // Castellan authors
 
 #include "tools/cluster/feature_arguments.h"
+#include "tools/arguments/parse.h"
 
 #include <gtest/gtest.h>
 
@@ -9,6 +10,7 @@
 
 #include "system/io/memory/memory_file_system.h"
 #include "tools/cluster/downgrade_warnings.h"
+#include "tools/tools.h"
 
 namespace castellan::cli {
 namespace feature_arguments_test {
@@ -25,12 +27,16 @@ wire::ApiVersionsResponse cluster_at(const FeatureLevels& levels) {
   return versions;
 }
 
-Parsed parse(const Words& arguments) { return parse_features_arguments(arguments, io::MemoryFileSystem()); }
+Call parse(const Words& arguments) {
+  static const ToolSpec spec = features_spec();
+  return cli::parse(spec, arguments, std::make_shared<Reporter>(), io::MemoryFileSystem());
+}
 
 // "name=level ...", or the refusal.
 std::string asked(const Words& arguments, const FeatureLevels& finalized = {{"metadata.version", 29}}) {
-  const Parsed parsed = parse(arguments);
-  if (parsed.exit_code) return parsed.message;
+  const Call call = parse(arguments);
+  if (call.ending) return call.ending->message;
+  const Parsed& parsed = call.parsed;
   std::ostringstream out;
   auto levels = requested_levels(parsed, out);
   if (!levels) return levels.error().message;
@@ -56,9 +62,9 @@ TEST(FeatureArguments, aliases_make_no_abbreviation_ambiguous) {
 }
 
 TEST(FeatureArguments, version_without_a_level_prints_the_version) {
-  EXPECT_EQ(parse({"--bootstrap-server", "h:1", "--version"}).exit_code, 0);
+  EXPECT_EQ(parse({"--bootstrap-server", "h:1", "--version"}).ending.value().exit_code, 0);
   EXPECT_EQ(asked({"--version"}), "4.4.0\n");
-  EXPECT_EQ(parse({"upgrade", "--release-version", "4.0", "--version"}).exit_code, 1);
+  EXPECT_EQ(parse({"upgrade", "--release-version", "4.0", "--version"}).ending.value().exit_code, 1);
 }
 
 TEST(FeatureArguments, spellings_that_disagree_are_refused) {

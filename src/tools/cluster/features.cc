@@ -47,7 +47,7 @@ Result<wire::ApiVersionsResponse> ask_node(const AdminConnection& connection, co
 }
 
 Result<std::string> describe(const AdminConnection& connection, const Parsed& parsed) {
-  TRY(auto versions, ask_node(connection, parsed.value("--node-id")));
+  TRY(auto versions, ask_node(connection, parsed.find("node-id")));
   std::ranges::sort(versions.supported_features, {}, [](const auto& feature) { return std::string_view(feature.name); });
   std::string text;
   Json features = Json::array();
@@ -59,7 +59,7 @@ Result<std::string> describe(const AdminConnection& connection, const Parsed& pa
     features.add(Json::object().set("feature", feature.name).set("supportedMinVersion", feature.min_version).set("supportedMaxVersion", feature.max_version)
                      .set("finalizedVersionLevel", level).set("finalizedVersion", level_text(feature.name, level)).set("epoch", versions.finalized_features_epoch));
   }
-  return parsed.has("--json") ? features.text() + "\n" : text;
+  return parsed.has("json") ? features.text() + "\n" : text;
 }
 
 wire::ApiVersionsRequest api_versions_request() { return {.client_software_name = "castellan", .client_software_version = std::string(program_version)}; }
@@ -85,7 +85,7 @@ void until_levels_known(const AdminConnection& connection, const image::FeatureL
 // Prints a line for each feature; an error when one of them could not be changed.
 Result<void> update(const AdminConnection& connection, const Parsed& parsed, Environment& environment) {
   std::ostream& out = environment.out;
-  const bool unsafe = parsed.has("--unsafe") || parsed.has("--force");
+  const bool unsafe = parsed.has("unsafe") || parsed.has("force");
   const Change change = parsed.command == "upgrade" ? Change::upgrade : unsafe ? Change::unsafe_downgrade : Change::safe_downgrade;
   TRY(auto levels, requested_levels(parsed, out));
   client::Cluster cluster(connection.options);
@@ -96,7 +96,7 @@ Result<void> update(const AdminConnection& connection, const Parsed& parsed, Env
     out << fmt::format("There is nothing to {}.\n", parsed.command);
     return {};
   }
-  const bool dry_run = parsed.has("--dry-run");
+  const bool dry_run = parsed.has("dry-run");
   const auto warnings = downgrade_warnings(before, levels, [&] { return list_cluster_groups(connection); });
   wire::UpdateFeaturesRequest request;
   request.validate_only = dry_run;
@@ -134,9 +134,9 @@ Result<void> update(const AdminConnection& connection, const Parsed& parsed, Env
 }
 
 Result<void> run_features_command(const Parsed& parsed, Environment& environment) {
-  if (parsed.command == "version-mapping") return print_version_mapping(parsed.value("--release-version"), environment.out);
-  if (parsed.command == "feature-dependencies") return print_feature_dependencies(parsed.values("--feature"), environment.out);
-  if (!parsed.has("--bootstrap-server") && !parsed.has("--bootstrap-controller"))
+  if (parsed.command == "version-mapping") return print_version_mapping(parsed.find("release-version"), environment.out);
+  if (parsed.command == "feature-dependencies") return print_feature_dependencies(parsed.values("feature"), environment.out);
+  if (!parsed.has("bootstrap-server") && !parsed.has("bootstrap-controller"))
     return fail(ErrorCode::INVALID_REQUEST, "Command line error: You must specify either --bootstrap-controller or --bootstrap-server. Type --help for help.");
   TRY(const AdminConnection connection, read_connection(parsed, "kafka-features", environment.files));
   if (parsed.command != "describe") return update(connection, parsed, environment);
@@ -148,12 +148,9 @@ Result<void> run_features_command(const Parsed& parsed, Environment& environment
 
 }  // namespace
 
-Manual features_manual() { return features_command_line().manual(); }
 
-int run_features(std::span<const std::string> arguments, Environment& environment) {
+int run_features(Parsed& parsed, Environment& environment) {
   on_interrupt_say("A change that was sent is not undone; describe shows the levels.");
-  const Parsed parsed = parse_features_arguments(arguments, environment.files);
-  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
   return end_with(run_features_command(parsed, environment), environment);
 }
 

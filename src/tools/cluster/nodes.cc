@@ -2,8 +2,8 @@
 // Castellan authors
 
 #include "tools/cluster/nodes.h"
-#include "tools/own_name.h"
 
+#include "protocol/wire/operator_tags.h"
 #include "tools/version.h"
 #include "protocol/wire/api.h"
 #include "protocol/wire/messages/api_versions_request.h"
@@ -35,12 +35,13 @@ Result<wire::DescribeClusterResponse> describe_cluster(const AdminConnection& co
   return response;
 }
 
-Result<wire::ApiVersionsResponse> ask_api_versions(const AdminConnection& connection, const io::Endpoint& node) {
+Result<wire::ApiVersionsResponse> ask_api_versions(const AdminConnection& connection, const io::Endpoint& node, bool with_release) {
   const auto deadline = client::Deadline::in(connection.options.one_attempt);
   TRY(const auto open, client::Connection::open(node, connection.options.client_id, deadline, connection.options.make_transport));
   wire::ApiVersionsRequest request;
   request.client_software_name = "castellan";
   request.client_software_version = program_version;
+  if (with_release) request.unknown_tagged_fields.push_back({.tag = wire::release_tag});
   TRY(auto response, open->ask<wire::ApiVersionsResponse>(request, 0, deadline));
   if (const ErrorCode error = top_error(response); error != ErrorCode::NONE) return fail(error, "{}:{} does not say what it can do: {}", node.host, node.port, error_name(error));
   return response;
@@ -50,10 +51,10 @@ Json node_json(const ClusterNode& node) {
   return Json::object().set("id", node.broker_id).set("host", node.host).set("port", node.port).set("rack", node.rack).set("fenced", node.is_fenced);
 }
 
-ApiReport report_api_versions(const AdminConnection& connection, const ClusterNode& node) {
+ApiReport report_api_versions(const AdminConnection& connection, const ClusterNode& node, Reporter& reporter) {
   const std::string name = fmt::format("{}:{} (id: {} rack: {} isFenced: {})", node.host, node.port, node.broker_id, node.rack.value_or("null"), node.is_fenced);
   const auto versions = ask_api_versions(connection, endpoint_of(node));
-  if (!versions) note_failure();
+  if (!versions) reporter.note_failure();
   if (!versions) return {fmt::format("{} -> ERROR: {}\n", name, versions.error().message), node_json(node).set("error", versions.error().message)};
   std::map<int16_t, std::string> lines;
   Json apis = Json::array();

@@ -19,7 +19,7 @@ Result<wire::DescribeClusterResponse> describe_cluster(const AdminConnection& co
 using ClusterNode = wire::DescribeClusterResponse::DescribeClusterBroker;
 
 // What a node says of itself: its APIs and features.
-Result<wire::ApiVersionsResponse> ask_api_versions(const AdminConnection& connection, const io::Endpoint& node);
+Result<wire::ApiVersionsResponse> ask_api_versions(const AdminConnection& connection, const io::Endpoint& node, bool with_release = false);
 inline io::Endpoint endpoint_of(const ClusterNode& node) { return {node.host, static_cast<uint16_t>(node.port)}; }
 
 Json node_json(const ClusterNode& node);
@@ -29,6 +29,6 @@ struct ApiReport {
   std::string text;
   Json json;
 };
-ApiReport report_api_versions(const AdminConnection& connection, const ClusterNode& node);
+ApiReport report_api_versions(const AdminConnection& connection, const ClusterNode& node, Reporter& reporter);
 
 }  // namespace castellan::cli

@@ -10,7 +10,7 @@
 
 #include "common/base/words.h"
 #include "system/io/posix/file_access.h"
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
 #include "tools/container/first_voters.h"
 #include "tools/container/properties.h"
 #include "tools/input_file.h"
@@ -19,29 +19,6 @@
 
 namespace castellan::cli {
 namespace {
-
-CommandLine container_command_line() {
-  constexpr auto value = Option::Kind::value;
-  const std::vector<Option> folders{
-      {"--default-configs-dir", "-D", value, false, 0,
-       "The folder with the default server.properties. Default: /etc/kafka/docker."},
-      {"--mounted-configs-dir", "-M", value, false, 0,
-       "The folder with your own server.properties, if any. Default: /mnt/shared/config."},
-      {"--final-configs-dir", "-F", value, false, 0,
-       "The folder that server.properties is written to. Default: /opt/kafka/config."},
-      {"--secrets-dir", "", value, false, 0,
-       "The folder with the files that KAFKA_SSL_* name. Default: /etc/kafka/secrets."},
-      {"--root-dir", "", value, false, 0, "The folder with the volumes var/lib/kafka/data and bitnami. Default: /."}};
-  std::vector<Option> format_options = folders;
-  format_options.push_back({"--config", "", value, false, 0, "The file that the node will run, if it is another one."});
-  return {"castellan container",
-          "Prepares a node from KAFKA_* variables, as the images apache/kafka, cp-kafka and bitnami/kafka do.",
-          {{"configure", "Writes server.properties.", folders},
-           {"format", "Formats new directories for the server.properties that was written.", format_options},
-           {"setup",
-            "Writes server.properties, and formats new directories with $CLUSTER_ID and $CASTELLAN_FORMAT_OPTIONS.",
-            folders}}};
-}
 
 config::ConfigMap process_variables() {
   config::ConfigMap variables;
@@ -54,10 +31,10 @@ config::ConfigMap process_variables() {
 // `format` leaves the file alone, because a start script may have edited it.
 Result<ContainerPlan> prepare_container(const std::string& path, const Parsed& parsed,
                                         const config::ConfigMap& variables, io::FileSystem& files) {
-  const ContainerFolders folders{.defaults = parsed.value("--default-configs-dir").value_or("/etc/kafka/docker"),
-                                 .mounted = parsed.value("--mounted-configs-dir").value_or("/mnt/shared/config"),
-                                 .secrets = parsed.value("--secrets-dir").value_or("/etc/kafka/secrets"),
-                                 .root = parsed.value("--root-dir").value_or("")};
+  const ContainerFolders folders{.defaults = parsed.find("default-configs-dir").value_or("/etc/kafka/docker"),
+                                 .mounted = parsed.find("mounted-configs-dir").value_or("/mnt/shared/config"),
+                                 .secrets = parsed.find("secrets-dir").value_or("/etc/kafka/secrets"),
+                                 .root = parsed.find("root-dir").value_or("")};
   TRY(ContainerPlan plan, plan_container(variables, folders, files));
   if (parsed.command == "format") {
     TRY(const std::string text, read_input(path, files));
@@ -83,14 +60,47 @@ Result<ContainerPlan> prepare_container(const std::string& path, const Parsed& p
 
 }  // namespace
 
-Manual container_manual() { return container_command_line().manual(); }
+ToolSpec container_spec() {
+  const std::vector<Option> folders{
+      {.name = "--default-configs-dir",
+       .short_name = "-D",
+       .value = "DEFAULT_CONFIGS_DIR",
+       .help = "The folder with the default server.properties. Default: /etc/kafka/docker."},
+      {.name = "--mounted-configs-dir",
+       .short_name = "-M",
+       .value = "MOUNTED_CONFIGS_DIR",
+       .help = "The folder with your own server.properties, if any. Default: /mnt/shared/config."},
+      {.name = "--final-configs-dir",
+       .short_name = "-F",
+       .value = "FINAL_CONFIGS_DIR",
+       .help = "The folder that server.properties is written to. Default: /opt/kafka/config."},
+      {.name = "--secrets-dir",
+       .value = "SECRETS_DIR",
+       .help = "The folder with the files that KAFKA_SSL_* name. Default: /etc/kafka/secrets."},
+      {.name = "--root-dir",
+       .value = "ROOT_DIR",
+       .help = "The folder with the volumes var/lib/kafka/data and bitnami. Default: /."}};
+  std::vector<Option> format_options = folders;
+  format_options.push_back(
+      {.name = "--config", .value = "CONFIG", .help = "The file that the node will run, if it is another one."});
+  return {
+      .program = "castellan container",
+      .purpose = "Prepares a node from KAFKA_* variables, as the images apache/kafka, cp-kafka and bitnami/kafka do.",
+      .commands =
+          {{"configure", "Writes server.properties.", folders},
+           {"format", "Formats new directories for the server.properties that was written.", format_options},
+           {"setup",
+            "Writes server.properties, and formats new directories with $CLUSTER_ID and $CASTELLAN_FORMAT_OPTIONS.",
+            folders}},
+      .native = {
+          .examples = {{"Write config/server.properties from the KAFKA_* variables",
+                        "castellan container configure --default-configs-dir defaults --final-configs-dir config"}}}};
+}
 
-int run_container(std::span<const std::string> arguments, Environment& environment) {
-  const Parsed parsed = container_command_line().parse(arguments, environment.files);
-  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
+int run_container(Parsed& parsed, Environment& environment) {
   const config::ConfigMap variables = process_variables();
-  auto path = io::join(parsed.value("--final-configs-dir").value_or("/opt/kafka/config"), "server.properties");
-  if (parsed.command == "format") path = parsed.value("--config").value_or(path);
+  auto path = io::join(parsed.find("final-configs-dir").value_or("/opt/kafka/config"), "server.properties");
+  if (parsed.command == "format") path = parsed.find("config").value_or(path);
   auto plan = prepare_container(path, parsed, variables, environment.files);
   if (!plan) return end_with(Result<void>(unexpected(plan.error())), environment);
   const bool formats = parsed.command != "configure" && plan->formats;
@@ -105,7 +115,7 @@ int run_container(std::span<const std::string> arguments, Environment& environme
                                       path};
   formatting.insert(formatting.end(), plan->format_options.begin(), plan->format_options.end());
   std::ranges::move(given_format_options(variables), std::back_inserter(formatting));
-  return run_storage(formatting, environment);
+  return run_tool("storage", formatting, environment);
 }
 
 }  // namespace castellan::cli

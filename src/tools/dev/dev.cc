@@ -35,11 +35,7 @@ Result<int> run_nodes(const Parsed& parsed, Environment& environment) {
 
 namespace castellan::cli {
 
-Manual dev_manual() { return dev::dev_command_line().manual(); }
-
-int run_dev(std::span<const std::string> arguments, Environment& environment) {
-  const Parsed parsed = dev::dev_command_line().parse(arguments, environment.files);
-  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
+int run_dev(Parsed& parsed, Environment& environment) {
   const Result<int> exit_code = dev::run_nodes(parsed, environment);
   if (exit_code) return *exit_code;
   return end_with(1, fmt::format("castellan dev: {}\n", config::mask_secrets(exit_code.error().message)), environment);

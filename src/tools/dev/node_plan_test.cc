@@ -2,6 +2,7 @@
 // Castellan authors
 
 #include "tools/dev/node_plan.h"
+#include "tools/arguments/parse.h"
 
 #include <gtest/gtest.h>
 
@@ -9,6 +10,7 @@
 #include "system/io/memory/memory_file_system.h"
 #include "tools/dev/certificates.h"
 #include "tools/dev/node_settings.h"
+#include "tools/tools.h"
 
 namespace castellan::cli::dev {
 namespace node_plan_test {
@@ -16,9 +18,11 @@ namespace node_plan_test {
 Result<Options> options_of(std::string_view line) {
   const auto parts = words::split(line, ' ');
   const io::MemoryFileSystem files;
-  const Parsed parsed = dev_command_line().parse(std::vector<std::string>(parts.begin(), parts.end()), files);
-  if (parsed.exit_code) return fail(ErrorCode::INVALID_REQUEST, "{}", parsed.message);
-  return read_options(parsed);
+  const ToolSpec spec = dev_spec();
+  const Call call = parse(spec, std::vector<std::string>(parts.begin(), parts.end()),
+                          std::make_shared<Reporter>("dev", false), files);
+  if (call.ending) return fail(ErrorCode::INVALID_REQUEST, "{}", call.ending->message);
+  return read_options(call.parsed);
 }
 
 template <class T>

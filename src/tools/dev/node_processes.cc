@@ -38,7 +38,7 @@ constexpr std::chrono::seconds repeated_signal_interval{1};
     ::dup2(output, STDERR_FILENO);
     ::close(output);
   }
-  const int exit_code = run_server(arguments, environment);
+  const int exit_code = run_tool("server", arguments, environment);
   environment.out.flush();
   std::exit(exit_code);  // no return, because the destructors on this stack belong to the parent
 }

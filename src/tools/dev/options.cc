@@ -40,12 +40,12 @@ constexpr ManagedKey managed_keys[] = {{"advertised.listeners", "For clients in 
                                        {"node.id", edit_the_file},
                                        {"process.roles", edit_the_file}};
 
-Result<std::optional<uint16_t>> read_port(const Parsed& parsed, OptionName option) {
-  const auto text = parsed.value(option);
+Result<std::optional<uint16_t>> read_port(const Parsed& parsed, FlagName option) {
+  const auto text = parsed.find(option);
   if (!text) return std::optional<uint16_t>();
   const auto port = parse_number<uint16_t>(*text);
   if (port && *port <= first_port_max) return port;
-  return mistake("{} is '{}'. Give a port from 1 to {}, or 0 for a free port", std::string_view(option), *text,
+  return mistake("--{} is '{}'. Give a port from 1 to {}, or 0 for a free port", std::string_view(option), *text,
                  first_port_max);
 }
 
@@ -56,7 +56,7 @@ Result<config::ConfigMap> read_topic_settings(const std::string& text) {
   for (const std::string_view part : words::split(text, ',') | std::views::drop(1)) {
     const auto pair = words::split(part, '=', 2);
     if (pair[0].empty() || (pair.size() == 1 && !value))
-      return mistake("--topic is '{}'. Give each setting as KEY=VALUE, such as orders:6,cleanup.policy=compact", text);
+      return mistake("topic is '{}'. Give each setting as KEY=VALUE, such as orders:6,cleanup.policy=compact", text);
     if (pair.size() == 1) *value += fmt::format(",{}", part);
     else value = &(settings[std::string(pair[0])] = pair[1]);
   }
@@ -68,7 +68,7 @@ Result<TopicRequest> read_topic(const std::string& text) {
   const auto parts = words::split(std::string_view(text).substr(0, text.find(',')), ':', 2);
   const auto partitions = parts.size() == 2 ? parse_number<int32_t>(parts[1]).value_or(0) : -1;
   if (parts[0].empty() || (parts.size() == 2 && partitions < 1))
-    return mistake("--topic is '{}'. Give NAME or NAME:PARTITIONS, such as orders:6", text);
+    return mistake("topic is '{}'. Give NAME or NAME:PARTITIONS, such as orders:6", text);
   TRY(config::ConfigMap settings, read_topic_settings(text));
   return TopicRequest{std::string(parts[0]), partitions, std::move(settings)};
 }
@@ -77,11 +77,11 @@ Result<TopicRequest> read_topic(const std::string& text) {
 Result<User> read_user(const std::string& text) {
   const auto parts = words::split(text, ':', 2);
   if (parts.size() != 2 || parts[0].empty() || parts[1].empty())
-    return mistake("--user needs a name and a password. Give NAME:PASSWORD, such as alice:secret");
-  if (parts[0] == "ANONYMOUS") return mistake("--user cannot be ANONYMOUS, which is the nodes' own principal");
+    return mistake("user needs a name and a password. Give NAME:PASSWORD, such as alice:secret");
+  if (parts[0] == "ANONYMOUS") return mistake("user cannot be ANONYMOUS, which is the nodes' own principal");
   // super.users separates its entries by semicolons, and trims them.
   if (words::printable(text, text.size()) != text || parts[0].contains(';') || parts[0] != trimmed(parts[0]))
-    return mistake("--user cannot have a control character, or a name with a semicolon or with outer spaces");
+    return mistake("user cannot have a control character, or a name with a semicolon or with outer spaces");
   return User{std::string(parts[0]), std::string(parts[1])};
 }
 
@@ -101,29 +101,29 @@ Result<ContainerAddress> read_container_address(const std::string& text) {
 }
 
 Result<void> read_access(const Parsed& parsed, Options& options) {
-  for (const std::string& text : parsed.values("--user")) {
+  for (const std::string& text : parsed.values("user")) {
     TRY(User user, read_user(text));
     if (std::ranges::contains(options.users, user.name, &User::name))
-      return mistake("--user names {} twice. Give each user once", user.name);
+      return mistake("user names {} twice. Give each user once", user.name);
     options.users.push_back(std::move(user));
   }
-  options.has_tls = parsed.has("--tls");
-  options.has_acls = parsed.has("--acls");
+  options.has_tls = parsed.has("tls");
+  options.has_acls = parsed.has("acls");
   if (options.has_acls && options.users.empty())
-    return mistake("--acls needs users. Add --user admin:PASSWORD for the super user, and one --user for each client");
-  if (const auto text = parsed.value("--container-host")) {
+    return mistake("acls needs users. Add --user admin:PASSWORD for the super user, and one --user for each client");
+  if (const auto text = parsed.find("container-host")) {
     TRY(options.container, read_container_address(*text));
   }
   return {};
 }
 
 Result<void> read_output(const Parsed& parsed, Options& options) {
-  options.prints_json = parsed.has("--json");
-  const auto logs = parsed.value("--logs");
-  if (logs == "") return mistake("--logs is empty. Name a folder, or - for standard output");
+  options.prints_json = parsed.has("json");
+  const auto logs = parsed.find("logs");
+  if (logs == "") return mistake("logs is empty. Name a folder, or - for standard output");
   options.logs_to_console = logs == "-";
   if (options.logs_to_console && options.prints_json)
-    return mistake("--logs - and --json both write to standard output. Give --logs a folder");
+    return mistake("logs - and --json both write to standard output. Give --logs a folder");
   if (logs && !options.logs_to_console) options.logs_folder = *logs;
   return {};
 }
@@ -131,98 +131,40 @@ Result<void> read_output(const Parsed& parsed, Options& options) {
 Result<void> add_override(const std::string& text, config::ConfigMap& overrides) {
   const auto parts = words::split(text, '=', 2);
   const std::string_view key = trimmed(parts[0]);
-  if (parts.size() != 2 || key.empty()) return mistake("--override is '{}'. Give KEY=VALUE", text);
+  if (parts.size() != 2 || key.empty()) return mistake("override is '{}'. Give KEY=VALUE", text);
   const auto* managed = std::ranges::find(managed_keys, key, &ManagedKey::key);
-  if (managed != std::end(managed_keys)) return mistake("--override cannot set {}. {}", key, managed->remedy);
+  if (managed != std::end(managed_keys)) return mistake("override cannot set {}. {}", key, managed->remedy);
   overrides.insert_or_assign(std::string(key), std::string(parts[1]));
   return {};
 }
 
 }  // namespace
 
-CommandLine dev_command_line() {
-  using enum Option::Kind;
-  std::vector<Option> options{
-      {.name = "--nodes",
-       .kind = value,
-       .help = "The number of nodes. Three nodes have replication factor 3. Default: 1, or 3 if --data has a cluster.",
-       .choices = "1|3"},
-      {.name = "--port",
-       .kind = value,
-       .help = "The port for clients. The controller and the other nodes use the following ports. 0 selects free "
-               "ports. Default: 9092, or the port of the previous run in --data."},
-      {.name = "--http-port",
-       .kind = value,
-       .help = "The port of the first node's web page and metrics, 0 for a free port, or off. Default: the first free "
-               "port from 8080, or any free port with --port 0."},
-      {.name = "--data",
-       .kind = value,
-       .help = "The folder for the data, which is kept. Default: a temporary folder, which is deleted at the end."},
-      {.name = "--topic",
-       .kind = repeated,
-       .help = "Creates a topic unless it exists: NAME or NAME:PARTITIONS, and then its settings, as in "
-               "orders:6,cleanup.policy=compact. May be repeated."},
-      {.name = "--user",
-       .kind = repeated,
-       .help = "Creates a SCRAM user, as NAME:PASSWORD. Clients must then log in. May be repeated."},
-      {.name = "--tls", .help = "Clients must use TLS. The certificates are signed by a generated authority."},
-      {.name = "--acls",
-       .help = "Enforces ACLs. The first --user is a super user, and the others have only what ACLs allow."},
-      {.name = "--container-host",
-       .kind = value,
-       .help = "Adds a listener for clients in containers: HOST or HOST:PORT, as they reach this machine. It listens "
-               "on that IPv4 address, or on all interfaces if HOST is a name. Default port: 29092."},
-      {.name = "--logs",
-       .kind = value,
-       .help = "The folder for the nodes' logs, which are kept, or - for standard output. Default: the data folder."},
-      {.name = "--override",
-       .kind = repeated,
-       .help = "A server setting for this run, as KEY=VALUE. Applies to every node. May be repeated."},
-      {.name = "--tiered", .help = "Enables tiered storage, with a directory in the data folder as the store."},
-      {.name = "--json",
-       .help = "Prints one line of JSON with the addresses and the client settings when clients can produce and join "
-               "groups."},
-      {.name = "--control",
-       .help = "Reads commands from standard input: stop ID, kill ID, start ID and restart ID. Prints one line when "
-               "a command has finished. Implies --stop-on-eof."},
-      {.name = "--stop-on-eof",
-       .help = "Stops when standard input is closed, so that the nodes end with the program that started them."},
-      {.name = "--timeout",
-       .kind = value,
-       .help = "How long to wait until the cluster is ready: seconds, or a time such as 2m. Default: 60.",
-       .type = Option::Type::seconds}};
-  return {"castellan dev",
-          "Formats and runs a node or a cluster for development and tests, until Ctrl-C or SIGTERM. It needs no "
-          "configuration file. The nodes and their web pages listen on the loopback interface only, unless "
-          "--container-host is given.",
-          {{.options = std::move(options)}}};
-}
-
 Result<Options> read_options(const Parsed& parsed) {
   Options options;
-  if (parsed.has("--nodes")) options.node_count = static_cast<int>(parsed.number("--nodes", 1));
-  TRY(options.port, read_port(parsed, "--port"));
-  options.has_web_page = parsed.value("--http-port") != "off";
+  if (parsed.has("nodes")) options.node_count = static_cast<int>(parsed.integer("nodes", 1));
+  TRY(options.port, read_port(parsed, "port"));
+  options.has_web_page = parsed.find("http-port") != "off";
   if (options.has_web_page) {
-    TRY(options.http_port, read_port(parsed, "--http-port"));
+    TRY(options.http_port, read_port(parsed, "http-port"));
   }
-  options.data_folder = parsed.value("--data").value_or("");
-  if (parsed.has("--data") && options.data_folder.empty())
-    return mistake("--data is empty. Name a folder, or omit the option for a temporary folder");
-  for (const std::string& text : parsed.values("--topic")) {
+  options.data_folder = parsed.find("data").value_or("");
+  if (parsed.has("data") && options.data_folder.empty())
+    return mistake("data is empty. Name a folder, or omit the option for a temporary folder");
+  for (const std::string& text : parsed.values("topic")) {
     TRY(TopicRequest topic, read_topic(text));
     if (std::ranges::contains(options.topics, topic.name, &TopicRequest::name))
-      return mistake("--topic names {} twice. Give each topic once", topic.name);
+      return mistake("topic names {} twice. Give each topic once", topic.name);
     options.topics.push_back(std::move(topic));
   }
-  for (const std::string& text : parsed.values("--override")) TRY_VOID(add_override(text, options.overrides));
-  options.has_tiered_storage = parsed.has("--tiered");
+  for (const std::string& text : parsed.values("override")) TRY_VOID(add_override(text, options.overrides));
+  options.has_tiered_storage = parsed.has("tiered");
   TRY_VOID(read_access(parsed, options));
   TRY_VOID(read_output(parsed, options));
-  options.reads_commands = parsed.has("--control");
-  options.stops_on_eof = options.reads_commands || parsed.has("--stop-on-eof");
-  options.timeout = std::chrono::seconds(parsed.number("--timeout", options.timeout.count()));
-  if (options.timeout.count() < 1) return mistake("--timeout is {}. Give at least 1s", options.timeout.count());
+  options.reads_commands = parsed.has("control");
+  options.stops_on_eof = options.reads_commands || parsed.has("stop-on-eof");
+  options.timeout = std::chrono::seconds(parsed.integer("timeout", options.timeout.count()));
+  if (options.timeout.count() < 1) return mistake("timeout is {}. Give at least 1s", options.timeout.count());
   return options;
 }
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "common/config/properties.h"
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
 
 namespace castellan::cli::dev {
 
@@ -55,8 +55,6 @@ struct Options {
   const User* first_user() const { return users.empty() ? nullptr : &users.front(); }
   bool is_secured() const { return has_tls || !users.empty(); }
 };
-
-CommandLine dev_command_line();
 
 // An error names the option and its value.
 Result<Options> read_options(const Parsed& parsed);

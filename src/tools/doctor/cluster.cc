@@ -245,12 +245,38 @@ bool shows_no_leader(const Result<QuorumDescription>& quorum) {
          code == ErrorCode::NOT_CONTROLLER;
 }
 
-void check_voters(const QuorumDescription& quorum, Report& report) {
-  for (const auto& voter : quorum.current_voters) {
-    if (voter.last_fetch_timestamp >= time_of(quorum) - silent_voter_ms) continue;
-    report.warning("voter-down", fmt::format("The voter {} does not fetch from the quorum leader", voter.replica_id),
-                   "Start it, or run the doctor on its configuration. Restart no other controller meanwhile");
+// `nodes` are the brokers or the controllers, as the connection has them.
+void check_voters(const QuorumDescription& quorum, const std::vector<client::admin::Node>& nodes, bool are_controllers,
+                  Report& report) {
+  const auto fetches = [&](const auto& one) { return one.last_fetch_timestamp >= time_of(quorum) - silent_voter_ms; };
+  std::vector<int32_t> idle;
+  for (const auto& observer : quorum.observers) {
+    const bool is_listed = std::ranges::contains(nodes, observer.replica_id, &client::admin::Node::id);
+    if (fetches(observer) && is_listed == are_controllers) idle.push_back(observer.replica_id);
   }
+  for (const auto& voter : quorum.current_voters) {
+    const int32_t id = voter.replica_id;
+    const auto successor = std::ranges::find_if(quorum.observers, [&](const auto& one) {
+      return one.replica_id == id && fetches(one) && one.last_fetch_timestamp > voter.last_fetch_timestamp;
+    });
+    if (successor != quorum.observers.end()) {
+      report.warning(
+          "voter-replaced",
+          fmt::format("Node {} runs with directory id {}, but the voter has directory id {}. It does not vote", id,
+                      successor->replica_directory_id, voter.replica_directory_id),
+          fmt::format("If its old disk is gone, run: castellan quorum replace {}", id));
+    } else if (!fetches(voter)) {
+      report.warning("voter-down", fmt::format("The voter {} does not fetch from the quorum leader", id),
+                     "Start it, or run the doctor on its configuration. Restart no other controller meanwhile");
+    }
+  }
+  if (quorum.current_voters.size() != 2) return;
+  report.warning("two-voters",
+                 fmt::format("The quorum has only the voters {} and {}, so it tolerates no failure{}",
+                             quorum.current_voters[0].replica_id, quorum.current_voters[1].replica_id,
+                             idle.empty() ? "" : fmt::format(". Controller {} runs, but is no voter", idle.front())),
+                 fmt::format("Add a third controller: castellan quorum add {}",
+                             idle.empty() ? "ID" : std::to_string(idle.front())));
 }
 
 }  // namespace
@@ -282,7 +308,7 @@ void check_cluster(const client::ClusterOptions& options, Report& report) {
     if (notes.unreachable.empty()) check_cluster_acls(admin, report);
   }
   check_throttles(admin, notes, report);
-  if (quorum && !lacks_quorum_leader) check_voters(*quorum, report);
+  if (quorum && !lacks_quorum_leader) check_voters(*quorum, *nodes, options.controllers, report);
 }
 
 }  // namespace castellan::cli::doctor

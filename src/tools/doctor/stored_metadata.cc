@@ -6,8 +6,8 @@
 #include "common/base/parse_number.h"
 #include "log/metadata_snapshot.h"
 #include "log/segment_scan.h"
+#include "metadata/history/batch_replay.h"
 #include "metadata/raft/control_records.h"
-#include "tools/shell/batch_replay.h"
 
 namespace castellan::cli::doctor {
 namespace {
@@ -82,7 +82,7 @@ class MetadataReader {
 
   io::FileSystem& files_;
   const std::string folder_;
-  BatchReplay replay_;
+  history::BatchReplay replay_;
   StoredMetadata stored_;
 };
 

@@ -7,7 +7,7 @@
 #include <ostream>
 
 #include "tools/dump_log/dump.h"
-#include "tools/flag_line.h"
+#include "tools/arguments/parsed.h"
 #include "tools/terminal.h"
 #include "tools/tools.h"
 
@@ -16,31 +16,8 @@ namespace {
 
 constexpr std::string_view string_decoder = "org.apache.kafka.tools.api.StringDecoder";
 
-const FlagLine& dump_log_command_line() {
-  static const FlagLine line{
-      "kafka-dump-log",
-      "Prints the contents of log segments, indexes and producer snapshots.\nUse it to inspect a corrupt segment or the cluster's metadata log.",
-      {{.name = "files", .value = "file1,file2,...", .required = true, .help = "A comma-separated list of the files to print."},
-       {.name = "print-data-log", .help = "Also prints the keys and values of records. Every decoder option implies it."},
-       {.name = "deep-iteration", .help = "Prints each record as well as each batch."},
-       {.name = "skip-record-metadata", .help = "Prints only keys and values, and omits control records."},
-       {.name = "cluster-metadata-decoder", .help = "Decodes the records of the metadata log, __cluster_metadata."},
-       {.name = "offsets-decoder", .help = "Decodes the records of __consumer_offsets."},
-       {.name = "transaction-log-decoder", .help = "Decodes the records of __transaction_state."},
-       {.name = "share-group-state-decoder", .help = "Decodes the records of __share_group_state."},
-       {.name = "remote-log-metadata-decoder", .help = "Decodes the records of __remote_log_metadata."},
-       {.name = "key-decoder-class", .value = "class", .value_optional = true, .help = "The decoder for keys: StringDecoder, IntegerDecoder, LongDecoder or DefaultDecoder. Default: StringDecoder."},
-       {.name = "value-decoder-class", .value = "class", .value_optional = true, .help = "The decoder for values, with the same choices."},
-       {.name = "json", .help = "Prints each batch, record and index entry as one line of JSON."},
-       {.name = "max-bytes", .value = "size", .help = "Reads at most this many bytes of each .log file."},
-       {.name = "verify-index-only", .help = "Verifies indexes against their logs without printing their entries."},
-       {.name = "index-sanity-check", .help = "Runs only the index checks that a server runs when it starts."},
-       {.name = "max-message-size", .value = "size", .help = "The size of the largest batch that an index may point to. Default: 5242880."}}};
-  return line;
-}
-
 // The first that is given, in this order, counts.
-Result<std::unique_ptr<RecordDecoder>> decoder_of(const FlagValues& given) {
+Result<std::unique_ptr<RecordDecoder>> decoder_of(const Parsed& given) {
   if (given.has("offsets-decoder")) return make_coordinator_decoder("__consumer_offsets");
   if (given.has("transaction-log-decoder")) return make_coordinator_decoder("__transaction_state");
   if (given.has("cluster-metadata-decoder")) return make_metadata_decoder();
@@ -49,7 +26,7 @@ Result<std::unique_ptr<RecordDecoder>> decoder_of(const FlagValues& given) {
   return make_class_decoder(given.value("key-decoder-class", string_decoder), given.value("value-decoder-class", string_decoder));
 }
 
-Result<DumpSettings> settings_of(const FlagValues& given) {
+Result<DumpSettings> settings_of(const Parsed& given) {
   constexpr FlagName with_contents[] = {"print-data-log", "offsets-decoder", "transaction-log-decoder", "cluster-metadata-decoder", "remote-log-metadata-decoder",
                                                 "share-group-state-decoder", "key-decoder-class", "value-decoder-class"};
   DumpSettings settings{.contents = std::ranges::any_of(with_contents, [&](FlagName flag) { return given.has(flag); }),
@@ -82,12 +59,29 @@ void DumpSettings::print(const Json& row) const {
   if (json) *json << row.text() << "\n";
 }
 
-Manual dump_log_manual() { return dump_log_command_line().manual(); }
+ToolSpec dump_log_spec() {
+  return {.program = "kafka-dump-log", .purpose = "Prints the contents of log segments, indexes and producer snapshots.\nUse it to inspect a corrupt segment or the cluster's metadata log.", .dialect = Dialect::joptsimple, .commands = {{.options = {{.name = "--files", .value = "file1,file2,...", .required = true, .help = "A comma-separated list of the files to print."},
+       {.name = "--print-data-log", .help = "Also prints the keys and values of records. Every decoder option implies it."},
+       {.name = "--deep-iteration", .help = "Prints each record as well as each batch."},
+       {.name = "--skip-record-metadata", .help = "Prints only keys and values, and omits control records."},
+       {.name = "--cluster-metadata-decoder", .help = "Decodes the records of the metadata log, __cluster_metadata."},
+       {.name = "--offsets-decoder", .help = "Decodes the records of __consumer_offsets."},
+       {.name = "--transaction-log-decoder", .help = "Decodes the records of __transaction_state."},
+       {.name = "--share-group-state-decoder", .help = "Decodes the records of __share_group_state."},
+       {.name = "--remote-log-metadata-decoder", .help = "Decodes the records of __remote_log_metadata."},
+       {.name = "--key-decoder-class", .value = "class", .value_optional = true, .help = "The decoder for keys: StringDecoder, IntegerDecoder, LongDecoder or DefaultDecoder. Default: StringDecoder."},
+       {.name = "--value-decoder-class", .value = "class", .value_optional = true, .help = "The decoder for values, with the same choices."},
+       {.name = "--json", .help = "Prints each batch, record and index entry as one line of JSON."},
+       {.name = "--max-bytes", .value = "size", .help = "Reads at most this many bytes of each .log file."},
+       {.name = "--verify-index-only", .help = "Verifies indexes against their logs without printing their entries."},
+       {.name = "--index-sanity-check", .help = "Runs only the index checks that a server runs when it starts."},
+       {.name = "--max-message-size", .value = "size", .help = "The size of the largest batch that an index may point to. Default: 5242880."}}}}, .native = {.examples = {{"Print the records of a segment",
+                     "castellan dump-log --files orders-0/00000000000000000000.log --print-data-log"}}}};
+}
 
-int run_dump_log(std::span<const std::string> arguments, Environment& environment) {
+int run_dump_log(Parsed& parsed, Environment& environment) {
   on_interrupt_say("Nothing was changed.");
-  const FlagValues given = dump_log_command_line().parse(arguments);
-  if (given.exit_code) return end_with(*given.exit_code, given.message, environment);
+  const Parsed& given = parsed;
   auto settings = settings_of(given);
   const auto decoder = decoder_of(given);
   if (!settings || !decoder) {
@@ -96,7 +90,7 @@ int run_dump_log(std::span<const std::string> arguments, Environment& environmen
   }
   std::ostream nowhere(nullptr);
   if (given.has("json")) settings->json = &environment.out;
-  Environment for_text{environment.files, environment.clock, environment.entropy, settings->json ? nowhere : environment.out, environment.err};
+  Environment for_text{environment.files, environment.clock, environment.entropy, settings->json ? nowhere : environment.out, environment.err, environment.reporter};
   Findings findings;
   bool whole = true;
   std::string_view left = given.given.at("files").back();

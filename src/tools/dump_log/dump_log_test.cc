@@ -24,7 +24,7 @@ testing::AssertionResult says(const std::string& text, std::string_view part) {
   return text.find(part) != std::string::npos ? testing::AssertionSuccess() : testing::AssertionFailure() << "no \"" << part << "\" in: " << text.substr(0, 3000);
 }
 
-Output run_on(io::FileSystem& files, const std::vector<std::string>& arguments) { return output_of(run_dump_log, files, arguments); }
+Output run_on(io::FileSystem& files, const std::vector<std::string>& arguments) { return output_of("dump-log", files, arguments); }
 
 std::string replace_all(std::string text, std::string_view from, std::string_view to) {
   for (size_t at = 0; (at = text.find(from, at)) != std::string::npos; at += to.size()) text.replace(at, from.size(), to);
@@ -70,7 +70,7 @@ TEST(DumpLogGolden, PrintsWhatKafkasToolPrints) {
       expected.resize(at);
     }
     ++compared;
-    if (expected_errors.find("-- exit status 1") == std::string::npos) {
+    if (expected_errors.find(" exit status 1") == std::string::npos) {
       EXPECT_EQ(output.out, expected);
       EXPECT_EQ(output.err, expected_errors);
       EXPECT_EQ(output.code, 0);

@@ -18,7 +18,7 @@ constexpr GroupKind consumer_kind{"consumer", "Consumer,Classic",
                                   "PreparingRebalance,CompletingRebalance,Stable,Dead,Empty,Assigning,Reconciling"};
 
 Result<void> check_consumer_groups(Invocation& run) {
-  const FlagValues& given = run.given;
+  const Parsed& given = run.given;
   TRY_VOID(check_group_options(run, false));
   if (run.has("delete") && run.has("topic"))
     return given.usage("The consumer does not support topic-specific offset deletion from a consumer group.");
@@ -30,7 +30,7 @@ Result<void> check_consumer_groups(Invocation& run) {
         "--validate-regex");
   }
   if (run.has("reset-offsets") && given.count({"dry-run", "execute"}) == 0) {
-    if (has_own_name()) {
+    if (run.is_native()) {
       run.warn("This is a dry run. Add --execute to reset the offsets.\n");
       return {};
     }
@@ -134,9 +134,9 @@ Result<void> describe_consumer_groups(Invocation& run) {
       print_error(run, fmt::format("Consumer group '{}' does not exist.", group.id));
       continue;
     }
-    if (group.state == "Empty") run.warn("\nConsumer group '{}' has no active members.\n", for_message(group.id));
+    if (group.state == "Empty") run.warn("\nConsumer group '{}' has no active members.\n", run.for_message(group.id));
     else if (group.state != "Stable")
-      run.warn("\nWarning: Consumer group '{}' is rebalancing.\n", for_message(group.id));
+      run.warn("\nWarning: Consumer group '{}' is rebalancing.\n", run.for_message(group.id));
     if (run.has("members")) print_consumer_members(run, group);
     if (run.has("state")) print_consumer_state(run, group);
     if (run.given.count({"members", "state"}) == 0) TRY_VOID(print_consumer_offsets(run, group));
@@ -183,7 +183,7 @@ void validate_regex(Invocation& run) {
   if (pattern.error_code() == RE2::ErrorBadPerlOp) why = "invalid or unsupported Perl syntax";
   run.print("The regular expression `{}` is {}.\n", run.value("validate-regex"),
             pattern.ok() ? "valid" : "invalid: " + why);
-  if (!pattern.ok()) note_failure();
+  if (!pattern.ok()) run.note_failure();
 }
 
 Result<void> act_on_consumer_groups(Invocation& run) {
@@ -207,19 +207,19 @@ Result<void> act_on_consumer_groups(Invocation& run) {
 }  // namespace
 
 AdminTool consumer_groups_tool() {
-  static const std::vector<Flag> flags = group_flags({
+  static const std::vector<Option> flags = group_flags({
       shift_by_flag,
       by_duration_flag,
-      {.name = "topic",
+      {.name = "--topic",
        .value = "topic[:0,1,...]",
        .repeated = true,
        .help = "The topic whose offsets are reset or deleted. May be repeated."},
-      {.name = "all-topics", .help = "Resets all topics for which the group has offsets."},
-      {.name = "type",
+      {.name = "--all-topics", .help = "Resets all topics for which the group has offsets."},
+      {.name = "--type",
        .value = "classic|consumer",
        .value_optional = true,
        .help = "With --list, shows each group's type, or lists only the groups of the given type."},
-      {.name = "validate-regex",
+      {.name = "--validate-regex",
        .value = "pattern",
        .help = "Checks whether a regular expression is valid in a subscription."},
   });
@@ -230,10 +230,19 @@ AdminTool consumer_groups_tool() {
           .what_stays = groups_stay,
           .check = check_consumer_groups,
           .act = act_on_consumer_groups,
-          .report = [](Invocation& run, const Error& error) {
-            report_group_error(run, consumer_kind, error);
-            return 0;
-          }};
+          .report =
+              [](Invocation& run, const Error& error) {
+                report_group_error(run, consumer_kind, error);
+                return 0;
+              },
+          .native = {.changes_cluster = without("--list --describe --dry-run --validate-regex"),
+                     .takes_address = without("--validate-regex"),
+                     .plain_argument = {"GROUP", "--group", PlainArgument::repeated, without("--list --all-groups")},
+                     .examples = {
+                         {"List the consumer groups", "castellan consumer-groups list"},
+                         {"Show the lag of a group", "castellan consumer-groups describe billing"},
+                         {"Make a stopped group read a topic again",
+                          "castellan consumer-groups reset-offsets billing --topic orders --to-earliest --execute"}}}};
 }
 
 }  // namespace castellan::cli::admin

@@ -9,6 +9,7 @@
 #include "common/base/parse_number.h"
 #include "common/base/saturating.h"
 #include "tools/groups/reset_inputs.h"
+#include "tools/usage/point_in_time.h"
 #include "tools/usage/quantities.h"
 
 namespace castellan::cli::admin {
@@ -64,7 +65,7 @@ Result<Offsets> offsets_by_file(Invocation& run, const std::string& group) {
   TRY(auto groups, std::move(read));
   if (!groups.contains(group)) print_error(run, fmt::format("No reset plan for group {} found.", group));
   TRY_VOID(check_planned_topics(run.admin(), keys_in(groups[group])));
-  TRY_VOID(check_resettable(run.admin(), keys_in(groups[group])));
+  TRY_VOID(check_resettable(run, keys_in(groups[group])));
   return within_logs(run, groups[group]);
 }
 
@@ -92,11 +93,11 @@ Result<Offsets> new_offsets(Invocation& run, const Partitions& partitions, const
 }
 
 // Accepts PT1H, and under the tool's own name also 1h.
-Result<int64_t> reset_duration(const std::string& text) {
+Result<int64_t> reset_duration(const Invocation& run, const std::string& text) {
   auto duration = parse_duration(text);
-  if (duration || !has_own_name()) return duration;
+  if (duration || !run.is_native()) return duration;
   if (!parse_number<int64_t>(text)) duration = usage::parse_long_time(text, std::chrono::milliseconds(1));
-  if (!duration) return mistake("--by-duration: '{}' is not a duration such as 30m, 1h, 7d or PT1H30M", text);
+  if (!duration) return mistake("by-duration: '{}' is not a duration such as 30m, 1h, 7d or PT1H30M", text);
   return duration;
 }
 
@@ -137,7 +138,7 @@ Result<Partitions> named_partitions(Invocation& run, const Names& topics) {
   TRY(const Topics found, some_topics(run.admin(), whole));
   for (const std::string& name : whole) {
     const auto known = found.outcome_of(name);
-    if (has_own_name() && !known && known.error().code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
+    if (run.is_native() && !known && known.error().code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
       return fail(known.error(), "Topic '{}' does not exist.", name);
   }
   TRY_VOID(found.all_found());
@@ -147,10 +148,11 @@ Result<Partitions> named_partitions(Invocation& run, const Names& topics) {
   return partitions;
 }
 
-Result<void> check_resettable(Admin& admin, const Partitions& partitions) {
+Result<void> check_resettable(Invocation& run, const Partitions& partitions) {
+  Admin& admin = run.admin();
   TRY(const Topics topics, some_topics(admin, topics_of(partitions)));
   if (const auto found = topics.all_found(); !found)
-    return mistake("java.util.concurrent.ExecutionException: {}", exception_text(found.error()));
+    return mistake("java.util.concurrent.ExecutionException: {}", run.text_of(found.error()));
   Partitions missing, leaderless;
   for (const Partition& partition : partitions) {
     const PartitionState* state = topics.find(partition);
@@ -163,27 +165,30 @@ Result<void> check_resettable(Admin& admin, const Partitions& partitions) {
 
 Result<int64_t> reset_time(const Invocation& run) {
   const bool ago = run.has("by-duration");
-  TRY(const int64_t given, ago ? reset_duration(run.value("by-duration")) : parse_datetime(run.value("to-datetime")));
+  if (!ago && run.is_native() && !parse_datetime(run.value("to-datetime")))
+    return usage::parse_point_in_time(run.value("to-datetime"), run.environment.clock.wall().milliseconds);
+  TRY(const int64_t given,
+      ago ? reset_duration(run, run.value("by-duration")) : parse_datetime(run.value("to-datetime")));
   return std::max<int64_t>(0, ago ? run.environment.clock.wall().milliseconds - given : given);
 }
 
 Result<Reset> plan_reset(Invocation& run, const std::string& group, const Partitions& partitions,
                          const GroupOffsets& current) {
-  if (has_own_name() && partitions.empty() && run.has("all-topics") && !run.has("all-groups"))
+  if (run.is_native() && partitions.empty() && run.has("all-topics") && !run.has("all-groups"))
     print_error(run,
                 fmt::format("Group '{}' does not exist or has no offsets, so --all-topics selects nothing.", group));
-  TRY_VOID(check_resettable(run.admin(), partitions));
+  TRY_VOID(check_resettable(run, partitions));
   TRY(const Offsets offsets,
       run.has("from-file") ? offsets_by_file(run, group) : new_offsets(run, partitions, current));
   return Reset{group, offsets, hash_order(run.has("from-file") ? keys_in(offsets) : partitions)};
 }
 
 bool is_to_be_applied(const Invocation& run, const Reset& reset) {
-  return run.has("execute") && !(has_own_name() && reset.offsets.empty());
+  return run.has("execute") && !(run.is_native() && reset.offsets.empty());
 }
 
 void report_new_group(Invocation& run, const std::string& group) {
-  if (has_own_name()) run.warn("Group '{}' did not exist. The reset has created it.\n", for_message(group));
+  if (run.is_native()) run.warn("Group '{}' did not exist. The reset has created it.\n", run.for_message(group));
 }
 
 bool refuse_active(Invocation& run, const std::string& group, const std::string& state) {
@@ -199,7 +204,7 @@ void print_resets(Invocation& run, const std::vector<Reset>& resets, Table& tabl
   for (const Reset& reset : resets) {
     for (const Partition& partition : reset.order) {
       table.add({reset.group, partition.topic, partition.index, reset.offsets.at(partition)});
-      if (run.given.values("group").size() != 1) csv += csv_field(for_output(reset.group)) + ",";
+      if (run.given.values("group").size() != 1) csv += csv_field(run.for_output(reset.group)) + ",";
       csv += fmt::format("{},{},{}\n", csv_field(partition.topic), partition.index, reset.offsets.at(partition));
     }
   }
@@ -222,7 +227,7 @@ Result<void> delete_group_offsets(Invocation& run, const std::string& group, con
     if (named) partitions.insert(named->begin(), named->end());
     else if (topic.contains(':') || named.error().code == ErrorCode::REQUEST_TIMED_OUT)
       return unexpected(named.error());
-    else statuses[{topic, -1}] = "Error: " + exception_text(named.error());
+    else statuses[{topic, -1}] = "Error: " + run.text_of(named.error());
   }
   const auto errors = delete_offsets(run.admin(), group, partitions);
   print_deletion_verdict(run, group,
@@ -232,12 +237,12 @@ Result<void> delete_group_offsets(Invocation& run, const std::string& group, con
   for (const Partition& one : partitions) {
     statuses[one] = errors && !errors->contains(one)
                         ? "Successful"
-                        : "Error: " + exception_text(errors ? errors->at(one) : errors.error());
+                        : "Error: " + run.text_of(errors ? errors->at(one) : errors.error());
   }
   std::multimap<std::string, Partition> by_text;
   for (const auto& [one, status] : statuses) {
     by_text.emplace(one.topic + std::to_string(one.index), one);
-    if (status != "Successful") note_failure();
+    if (status != "Successful") run.note_failure();
   }
   Table table{{"TOPIC", 15}, {"PARTITION", 10}, {"STATUS", 15, Column::fixed}};
   for (const auto& [text, one] : by_text) table.add({one.topic, if_known(one.index), statuses[one]});

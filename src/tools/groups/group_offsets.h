@@ -12,7 +12,7 @@ namespace castellan::cli::admin {
 // Parses values such as "topic" and "topic:0,1".
 Result<Partitions> named_partitions(Invocation& run, const Names& topics);
 // They exist, and have leaders.
-Result<void> check_resettable(Admin& admin, const Partitions& partitions);
+Result<void> check_resettable(Invocation& run, const Partitions& partitions);
 
 // The time that --to-datetime or --by-duration mean; not before 1970, as negative times mean other things.
 Result<int64_t> reset_time(const Invocation& run);

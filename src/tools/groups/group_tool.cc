@@ -44,48 +44,49 @@ Result<void> check_views(const Invocation& run) {
 
 }  // namespace
 
-std::vector<Flag> group_flags(std::initializer_list<Flag> own) {
-  static constexpr Flag common[] = {
-      {.name = "list", .help = "Lists the ids of the groups.", .is_action = true},
-      {.name = "describe",
+std::vector<Option> group_flags(std::initializer_list<Option> own) {
+  static constexpr Option common[] = {
+      {.name = "--list", .help = "Lists the ids of the groups.", .is_action = true},
+      {.name = "--describe",
        .help = "Shows the offsets and lag of groups. --members and --state select other details.",
        .is_action = true},
-      {.name = "delete", .help = "Deletes groups that have no members, with their offsets.", .is_action = true},
-      {.name = "delete-offsets", .help = "Deletes the offsets of one group for the given topics.", .is_action = true},
-      {.name = "reset-offsets", .help = "Resets the offsets of groups that have no members.", .is_action = true},
-      {.name = "group", .value = "id", .repeated = true, .help = "The id of the group. May be repeated."},
-      {.name = "all-groups", .help = "Selects all groups, instead of --group."},
-      {.name = "offsets", .help = "With --describe, shows each partition. This is the default."},
-      {.name = "members", .help = "With --describe, shows each member."},
-      {.name = "state",
+      {.name = "--delete", .help = "Deletes groups that have no members, with their offsets.", .is_action = true},
+      {.name = "--delete-offsets", .help = "Deletes the offsets of one group for the given topics.", .is_action = true},
+      {.name = "--reset-offsets", .help = "Resets the offsets of groups that have no members.", .is_action = true},
+      {.name = "--group", .value = "id", .repeated = true, .help = "The id of the group. May be repeated."},
+      {.name = "--all-groups", .help = "Selects all groups, instead of --group."},
+      {.name = "--offsets", .help = "With --describe, shows each partition. This is the default."},
+      {.name = "--members", .help = "With --describe, shows each member."},
+      {.name = "--state",
        .value = "state,...",
        .value_optional = true,
+       .no_value_with = "--describe",
        .help = "With --describe, shows the state of the group. With --list, shows each group's state, or lists only "
                "the groups in the given states."},
-      {.name = "verbose", .help = "With --describe, also shows epochs and assignments."},
-      {.name = "timeout", .value = "milliseconds", .help = "The timeout of each request. Default: 30000."},
-      {.name = "dry-run", .help = "Shows the offsets that a reset would set, and changes nothing."},
-      {.name = "execute", .help = "Applies the reset."},
-      {.name = "export", .help = "Prints the new offsets as CSV, for --from-file."},
-      {.name = "to-earliest", .help = "Resets to the earliest offset of each partition."},
-      {.name = "to-latest", .help = "Resets to the latest offset of each partition."},
-      {.name = "to-current", .help = "Resets to the current offsets. Use it with --export to save them."},
-      {.name = "to-offset", .value = "offset", .help = "Resets to this offset, or to the nearest valid offset."},
-      {.name = "to-datetime",
+      {.name = "--verbose", .help = "With --describe, also shows epochs and assignments."},
+      {.name = "--timeout", .value = "milliseconds", .help = "The timeout of each request. Default: 30000."},
+      {.name = "--dry-run", .help = "Shows the offsets that a reset would set, and changes nothing."},
+      {.name = "--execute", .help = "Applies the reset."},
+      {.name = "--export", .help = "Prints the new offsets as CSV, for --from-file."},
+      {.name = "--to-earliest", .help = "Resets to the earliest offset of each partition."},
+      {.name = "--to-latest", .help = "Resets to the latest offset of each partition."},
+      {.name = "--to-current", .help = "Resets to the current offsets. Use it with --export to save them."},
+      {.name = "--to-offset", .value = "offset", .help = "Resets to this offset, or to the nearest valid offset."},
+      {.name = "--to-datetime",
        .value = "YYYY-MM-DDThh:mm:ss.sss",
        .help = "Resets to the first record at or after this time. The time is UTC unless a zone follows."},
-      {.name = "from-file",
+      {.name = "--from-file",
        .value = "file",
        .help = "Resets to the offsets in a CSV file with lines of TOPIC,PARTITION,OFFSET. For several groups, each "
                "line starts with GROUP."},
   };
-  std::vector<Flag> flags(std::begin(common), std::end(common));
+  std::vector<Option> flags(std::begin(common), std::end(common));
   flags.insert(flags.end(), own);
   return flags;
 }
 
 Result<void> check_group_options(Invocation& run, bool needs_mode) {
-  const FlagValues& given = run.given;
+  const Parsed& given = run.given;
   if (!run.has("validate-regex")) TRY_VOID(given.require({"bootstrap-server"}));
   TRY_VOID(check_views(run));
   for (const FlagName action : FlagNames{"describe", "delete", "reset-offsets"}) {
@@ -112,13 +113,13 @@ Result<void> check_group_options(Invocation& run, bool needs_mode) {
 }
 
 void print_error(Invocation& run, std::string_view text) {
-  if (!run.json() && !has_own_name()) return run.print("\nError: {}\n", text);
-  run.warn("Error: {}\n", for_message(text));
+  if (!run.json() && !run.is_native()) return run.print("\nError: {}\n", text);
+  run.warn("Error: {}\n", run.for_message(text));
   run.exit_code = 1;
 }
 
 void report_group_error(Invocation& run, const GroupKind& kind, const Error& error) {
-  print_error(run, fmt::format("Executing {} group command failed due to {}", kind.noun, exception_text(error)));
+  print_error(run, fmt::format("Executing {} group command failed due to {}", kind.noun, run.text_of(error)));
   run.warn("{}\n", run.explained(error));
 }
 
@@ -145,7 +146,7 @@ Result<void> print_group_list(Invocation& run, const GroupKind& kind) {
   size_t width = 15;
   for (const GroupListing& group : groups) {
     width = std::max(width, width_of(group.id));
-    if (!columns) run.print("{}\n", for_output(group.id));
+    if (!columns) run.print("{}\n", run.for_output(group.id));
     run.row(json_of(group));
   }
   if (!columns) return {};
@@ -192,15 +193,16 @@ Result<Names> delete_chosen(Invocation& run, const GroupKind& kind,
     else reasons[failed.emplace_back(id)] = run.explained(done.error());
   }
   const bool streams = kind.noun == "streams";
-  const std::string listed = gone.empty() && !streams ? "" : for_output("'" + joined(hash_order(gone), "', '") + "'");
+  const std::string listed =
+      gone.empty() && !streams ? "" : run.for_output("'" + joined(hash_order(gone), "', '") + "'");
   if (failed.empty()) {
     run.print("Deletion of requested {} groups ({}) was successful.\n", kind.noun, listed);
     return gone;
   }
-  note_failure();
+  run.note_failure();
   run.print("\nError: Deletion of some {} groups failed:\n", kind.noun);
   for (const std::string& id : hash_order(failed, kind.noun == "share" ? capacity_of_copy(failed.size()) : 16)) {
-    run.print("* Group '{}' could not be deleted due to: {}\n", for_output(id), for_output(reasons[id]));
+    run.print("* Group '{}' could not be deleted due to: {}\n", run.for_output(id), run.for_output(reasons[id]));
   }
   if (!gone.empty())
     run.print("\nThese {} groups were deleted successfully: {}{}\n", kind.noun, listed, streams ? "." : "");

@@ -19,13 +19,13 @@ struct GroupKind {
 };
 
 // Those of all three, and `own`.
-std::vector<Flag> group_flags(std::initializer_list<Flag> own);
-inline constexpr Flag shift_by_flag{.name = "shift-by",
-                                    .value = "count",
-                                    .help = "Moves the offsets by this number. A negative number moves them back."};
-inline constexpr Flag by_duration_flag{.name = "by-duration",
-                                       .value = "PnDTnHnMnS",
-                                       .help = "Resets to the offsets of this long ago, such as PT1H for one hour."};
+std::vector<Option> group_flags(std::initializer_list<Option> own);
+inline constexpr Option shift_by_flag{.name = "--shift-by",
+                                      .value = "count",
+                                      .help = "Moves the offsets by this number. A negative number moves them back."};
+inline constexpr Option by_duration_flag{.name = "--by-duration",
+                                         .value = "PnDTnHnMnS",
+                                         .help = "Resets to the offsets of this long ago, such as PT1H for one hour."};
 inline constexpr const char* groups_stay = "Completed changes to groups are not undone; --describe shows them.";
 
 // Takes --timeout too. `needs_mode`: a reset must say --dry-run or --execute.

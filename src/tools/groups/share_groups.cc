@@ -16,7 +16,7 @@ namespace {
 constexpr GroupKind share_kind{"share", "Share", "Stable,Dead,Empty"};
 
 Result<void> check_share_groups(Invocation& run) {
-  const FlagValues& given = run.given;
+  const Parsed& given = run.given;
   if (run.has("delete") && given.count({"group", "all-groups"}) == 0)
     return given.usage("Option [delete] takes the options [group] or [all-groups].");
   if (run.has("reset-offsets") && given.values("group").size() != 1)
@@ -51,7 +51,7 @@ Result<void> print_share_offsets(Invocation& run, const Group& group) {
               {"LAG", 0, Column::fixed}};
   for (const auto& [partition, at] : offsets)
     table.add({group.id, partition.topic, partition.index, at.leader_epoch, at.offset, at.lag});
-  if (table.empty()) run.print("\nShare group '{}' has no offset information.\n", for_output(group.id));
+  if (table.empty()) run.print("\nShare group '{}' has no offset information.\n", run.for_output(group.id));
   else table.print(run);
   return {};
 }
@@ -92,7 +92,7 @@ Result<void> describe_share_groups(Invocation& run) {
       TRY_VOID(print_share_offsets(run, group));
       continue;
     }
-    if (group.state == "Empty") run.warn("\nShare group '{}' has no active members.\n", for_message(group.id));
+    if (group.state == "Empty") run.warn("\nShare group '{}' has no active members.\n", run.for_message(group.id));
     (run.has("members") ? print_share_members : print_share_state)(run, group);
   }
   return {};
@@ -133,7 +133,7 @@ Result<void> delete_share_offsets(Invocation& run) {
     for (const auto& one : response.responses) {
       if (done && one.topic_name == topic.topic_name) done = outcome(one.error_code, one.error_message);
     }
-    if (!done) note_failure();
+    if (!done) run.note_failure();
     table.add({topic.topic_name, done ? "Successful" : "Error: " + done.error().message});
   }
   table.print(run);
@@ -159,12 +159,12 @@ Result<void> act_on_share_groups(Invocation& run) {
 }  // namespace
 
 AdminTool share_groups_tool() {
-  static const std::vector<Flag> flags = group_flags({
-      {.name = "topic",
+  static const std::vector<Option> flags = group_flags({
+      {.name = "--topic",
        .value = "topic[:0,1,...]",
        .repeated = true,
        .help = "The topic whose offsets are reset or deleted. Only a reset accepts partitions. May be repeated."},
-      {.name = "all-topics", .help = "Resets all topics for which the group has offsets."},
+      {.name = "--all-topics", .help = "Resets all topics for which the group has offsets."},
   });
   return {.program = "kafka-share-groups",
           .purpose = "Lists, describes and deletes share groups, and resets their start offsets.",
@@ -173,10 +173,15 @@ AdminTool share_groups_tool() {
           .what_stays = groups_stay,
           .check = check_share_groups,
           .act = act_on_share_groups,
-          .report = [](Invocation& run, const Error& error) {
-            report_group_error(run, share_kind, error);
-            return 0;
-          }};
+          .report =
+              [](Invocation& run, const Error& error) {
+                report_group_error(run, share_kind, error);
+                return 0;
+              },
+          .native = {.changes_cluster = without("--list --describe --dry-run"),
+                     .plain_argument = {"GROUP", "--group", PlainArgument::repeated, without("--list --all-groups")},
+                     .examples = {{"Show the start offsets and the lag of a share group",
+                                   "castellan share-groups describe workers"}}}};
 }
 
 }  // namespace castellan::cli::admin

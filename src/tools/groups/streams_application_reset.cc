@@ -36,7 +36,7 @@ Result<void> empty_the_group(Invocation& run, const std::string& id) {
       "java.lang.IllegalStateException: Consumer group '{}' is still active and has following members: [{}]. Make sure "
       "to stop all running application instances before running the reset tool. You can use option '--force' to remove "
       "active members from the group.",
-      id, for_message(joined(members, ", ")));
+      id, run.for_message(joined(members, ", ")));
 }
 
 // As --to-offset, --shift-by or --from-file say. Without an offset of its own, a consumer stands at the end.
@@ -169,48 +169,54 @@ Result<void> reset_application(Invocation& run) {
 }  // namespace
 
 AdminTool streams_application_reset_tool() {
-  static constexpr Flag flags[] = {
-      {.name = "application-id", .value = "id", .help = "REQUIRED: The application.id of the application."},
-      {.name = "input-topics",
+  static constexpr Option flags[] = {
+      {.name = "--application-id", .value = "id", .help = "REQUIRED: The application.id of the application."},
+      {.name = "--input-topics",
        .value = "topic,...",
        .repeated = true,
        .help = "The input topics whose offsets are reset. The default target is the earliest offset."},
-      {.name = "intermediate-topics",
+      {.name = "--intermediate-topics",
        .value = "topic,...",
        .repeated = true,
        .help = "Deprecated. The topics whose offsets are reset to the latest offset."},
-      {.name = "internal-topics",
+      {.name = "--internal-topics",
        .value = "topic,...",
        .repeated = true,
        .help = "Deletes only these internal topics."},
-      {.name = "dry-run", .help = "Shows the planned changes, and changes nothing."},
-      {.name = "force", .help = "Removes the remaining members from the group."},
-      {.name = "to-earliest", .help = "Resets to the earliest offset of each partition."},
-      {.name = "to-latest", .help = "Resets to the latest offset of each partition."},
-      {.name = "to-offset", .value = "offset", .help = "Resets to this offset, or to the nearest valid offset."},
-      {.name = "to-datetime",
+      {.name = "--dry-run", .help = "Shows the planned changes, and changes nothing."},
+      {.name = "--force", .help = "Removes the remaining members from the group."},
+      {.name = "--to-earliest", .help = "Resets to the earliest offset of each partition."},
+      {.name = "--to-latest", .help = "Resets to the latest offset of each partition."},
+      {.name = "--to-offset", .value = "offset", .help = "Resets to this offset, or to the nearest valid offset."},
+      {.name = "--to-datetime",
        .value = "YYYY-MM-DDThh:mm:ss.sss",
        .help = "Resets to the first record at or after this time."},
-      {.name = "from-file",
+      {.name = "--from-file",
        .value = "file",
        .help = "Resets to the offsets in a CSV file with lines of TOPIC,PARTITION,OFFSET."},
       shift_by_flag,
       by_duration_flag,
-      {.name = "config-file", .value = "file", .help = "Deprecated: use --command-config."},
+      {.name = "--config-file", .value = "file", .help = "Deprecated: use --command-config."},
   };
-  return {.program = "kafka-streams-application-reset",
-          .purpose =
-              "Resets the offsets of a stopped Kafka Streams application, and permanently deletes its internal "
-              "topics.\nOutput topics are kept. Also delete the application's state.dir, or its results will be wrong.",
-          .flags = flags,
-          .looking = {"dry-run"},
-          .what_stays = "Completed offset resets and topic deletions are not undone; --dry-run shows what is left.",
-          .check = check_application_reset,
-          .act = reset_application,
-          .report = [](Invocation& run, const Error& error) {
+  return {
+      .program = "kafka-streams-application-reset",
+      .purpose =
+          "Resets the offsets of a stopped Kafka Streams application, and permanently deletes its internal "
+          "topics.\nOutput topics are kept. Also delete the application's state.dir, or its results will be wrong.",
+      .flags = flags,
+      .looking = {"dry-run"},
+      .what_stays = "Completed offset resets and topic deletions are not undone; --dry-run shows what is left.",
+      .check = check_application_reset,
+      .act = reset_application,
+      .report =
+          [](Invocation& run, const Error& error) {
             run.warn("ERROR: {}\n", run.explained(error));
             return 1;
-          }};
+          },
+      .native = {.changes_cluster = without("--dry-run"),
+                 .examples = {
+                     {"Show what a reset would change",
+                      "castellan streams-application-reset --application-id totals --input-topics orders --dry-run"}}}};
 }
 
 }  // namespace castellan::cli::admin

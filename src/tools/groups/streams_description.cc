@@ -102,21 +102,21 @@ Result<void> print_streams_offsets(Invocation& run, const StreamsGroup& group) {
   return {};
 }
 
-std::string topology_nodes_text(const std::vector<Streams::TopologyDescriptionNode>& nodes) {
+std::string topology_nodes_text(const Invocation& run, const std::vector<Streams::TopologyDescriptionNode>& nodes) {
   enum Type : int8_t { source = 1, processor, sink };
-  const auto sorted = [](Names names, const char* if_none) {
+  const auto sorted = [&run](Names names, const char* if_none) {
     std::ranges::sort(names);
-    return names.empty() ? if_none : for_output(joined(names, ", "));
+    return names.empty() ? if_none : run.for_output(joined(names, ", "));
   };
   std::string text;
   for (const auto& node : nodes) {
-    const std::string name = for_output(node.name);
+    const std::string name = run.for_output(node.name);
     if (node.node_type == source)
       text += fmt::format("    Source: {} (topics: [{}])\n", name, sorted(node.source_topics, ""));
     if (node.node_type == processor)
       text += fmt::format("    Processor: {} (stores: [{}])\n", name, sorted(node.stores, ""));
     if (node.node_type == sink)
-      text += fmt::format("    Sink: {} (topic: {})\n", name, for_output(node.sink_topic.value_or("null")));
+      text += fmt::format("    Sink: {} (topic: {})\n", name, run.for_output(node.sink_topic.value_or("null")));
     else text += fmt::format("      --> {}\n", sorted(node.successors, "none"));
     Names before;
     for (const auto& other : nodes) {
@@ -137,11 +137,12 @@ void print_topology(Invocation& run, const StreamsGroup& group) {
   }
   std::string text = "Topologies:\n";
   for (const auto& part : group.topology_description->subtopologies)
-    text += fmt::format("   Sub-topology: {}\n{}", for_output(part.subtopology_id), topology_nodes_text(part.nodes));
+    text += fmt::format("   Sub-topology: {}\n{}", run.for_output(part.subtopology_id),
+                        topology_nodes_text(run, part.nodes));
   size_t number = group.topology_description->subtopologies.size();
   for (const auto& store : group.topology_description->global_stores) {
     text += fmt::format("   Sub-topology: {} for global store (will not generate tasks)\n{}", number++,
-                        topology_nodes_text({store.source, store.processor}));
+                        topology_nodes_text(run, {store.source, store.processor}));
   }
   run.print("{}\n", text);
   run.row(Json::object().set("group", group.group_id).set("topology", text));
@@ -173,7 +174,7 @@ bool reads_topic(const StreamsGroup& group, const std::string& topic) {
 Result<void> print_streams_group(Invocation& run, const std::string& id) {
   TRY(const StreamsGroup group, describe_streams_group(run, id));
   if (group.group_state == "Empty" && !run.has("topology"))
-    run.warn("\nStreams group '{}' has no active members.\n", for_message(group.group_id));
+    run.warn("\nStreams group '{}' has no active members.\n", run.for_message(group.group_id));
   if (run.has("topology")) print_topology(run, group);
   else if (run.has("state")) print_streams_state(run, group, run.admin().responder());
   else if (!run.has("members")) return print_streams_offsets(run, group);

@@ -15,7 +15,7 @@ namespace {
 constexpr GroupKind streams_kind{"streams", "Streams", "Stable,Dead,Empty,Assigning,Reconciling,NotReady"};
 
 Result<void> check_streams_groups(Invocation& run) {
-  const FlagValues& given = run.given;
+  const Parsed& given = run.given;
   TRY_VOID(check_group_options(run, true));
   const bool topics = given.count({"input-topic", "all-input-topics"}) > 0;
   if (run.has("delete") && topics)
@@ -93,7 +93,7 @@ Result<Reset> reset_streams_group(Invocation& run, const std::string& id) {
   TRY(const Partitions partitions, run.has("all-input-topics")
                                        ? input_partitions(*group, current)
                                        : named_partitions(run, run.given.values("input-topic")));
-  TRY_VOID(check_resettable(run.admin(), partitions));
+  TRY_VOID(check_resettable(run, partitions));
   const auto is_of_group = [&](const Partition& one) {
     return current.contains(one) || reads_topic(*group, one.topic);
   };
@@ -107,9 +107,8 @@ Result<Reset> reset_streams_group(Invocation& run, const std::string& id) {
   if (!group) report_new_group(run, id);
   if (const auto done = delete_topics(run.admin(), group ? doomed_topics(run, *group) : Names()); !done) {
     const bool missing = done.error().code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
-    print_error(run,
-                fmt::format("Deleting internal topics for group '{}' failed {}", id,
-                            missing ? "because the topics do not exist." : "due to " + exception_text(done.error())));
+    print_error(run, fmt::format("Deleting internal topics for group '{}' failed {}", id,
+                                 missing ? "because the topics do not exist." : "due to " + run.text_of(done.error())));
   }
   return reset;
 }
@@ -143,13 +142,13 @@ Result<void> delete_streams_groups(Invocation& run) {
     const auto done = delete_topics(run.admin(), topics[id]);
     if (!done)
       failures += fmt::format("* Internal topics of the streams group '{}' could not be deleted due to: {}\n",
-                              for_output(id), exception_text(done.error()));
+                              run.for_output(id), run.text_of(done.error()));
   }
-  if (!failures.empty()) note_failure();
+  if (!failures.empty()) run.note_failure();
   if (!failures.empty()) run.print("Deletion of some associated internal topics failed:\n{}", failures);
   else if (!gone.empty())
     run.print("Deletion of associated internal topics of the streams groups ('{}') was successful.\n",
-              for_output(joined(gone, "', '")));
+              run.for_output(joined(gone, "', '")));
   return {};
 }
 
@@ -177,33 +176,38 @@ Result<void> act_on_streams_groups(Invocation& run) {
 }  // namespace
 
 AdminTool streams_groups_tool() {
-  static const std::vector<Flag> flags = group_flags({
+  static const std::vector<Option> flags = group_flags({
       shift_by_flag,
       by_duration_flag,
-      {.name = "topology", .help = "With --describe, shows the topology's processors, if the broker stores them."},
-      {.name = "input-topic",
+      {.name = "--topology", .help = "With --describe, shows the topology's processors, if the broker stores them."},
+      {.name = "--input-topic",
        .value = "topic[:0,1,...]",
        .repeated = true,
        .help = "The input topic whose offsets are reset or deleted. May be repeated."},
-      {.name = "all-input-topics", .help = "Selects all input topics of the topology."},
-      {.name = "delete-internal-topic",
+      {.name = "--all-input-topics", .help = "Selects all input topics of the topology."},
+      {.name = "--delete-internal-topic",
        .value = "topic",
        .repeated = true,
        .help = "An internal topic to delete during a reset."},
-      {.name = "delete-all-internal-topics",
+      {.name = "--delete-all-internal-topics",
        .help = "Deletes all changelog and repartition topics during a reset, or with the group."},
   });
-  return {.program = "kafka-streams-groups",
-          .purpose = "Lists, describes and deletes streams groups, and resets their offsets.",
-          .flags = flags,
-          .looking = {"list", "describe", "dry-run"},
-          .what_stays = groups_stay,
-          .check = check_streams_groups,
-          .act = act_on_streams_groups,
-          .report = [](Invocation& run, const Error& error) {
+  return {
+      .program = "kafka-streams-groups",
+      .purpose = "Lists, describes and deletes streams groups, and resets their offsets.",
+      .flags = flags,
+      .looking = {"list", "describe", "dry-run"},
+      .what_stays = groups_stay,
+      .check = check_streams_groups,
+      .act = act_on_streams_groups,
+      .report =
+          [](Invocation& run, const Error& error) {
             report_group_error(run, streams_kind, error);
             return 1;
-          }};
+          },
+      .native = {.changes_cluster = without("--list --describe --dry-run"),
+                 .plain_argument = {"GROUP", "--group", PlainArgument::repeated, without("--list --all-groups")},
+                 .examples = {{"List the streams groups with their states", "castellan streams-groups list --state"}}}};
 }
 
 }  // namespace castellan::cli::admin

@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <ostream>
 
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
+#include "tools/arguments/scanner.h"
 #include "tools/tools.h"
-#include "tools/usage/scanned_line.h"
 
 namespace castellan::cli {
 namespace {
@@ -44,19 +44,6 @@ for name in {0}
 end
 )";
 
-CommandLine completion_line() {
-  return {"castellan completion",
-          "Prints a shell script that completes commands and options.",
-          {{"bash", "Prints the script for bash.", {}},
-           {"zsh", "Prints the script for zsh.", {}},
-           {"fish", "Prints the script for fish.", {}},
-           {"words",
-            "Prints the possible next words, one per line, each with a tab and its help. The scripts call it.",
-            {},
-            "WORD",
-            "The words that have been typed, after --."}}};
-}
-
 std::string offer(std::string_view word, std::string_view help) {
   return fmt::format("{}\t{}\n", word, help.substr(0, std::min(help.find(". "), help.find('\n'))));
 }
@@ -69,48 +56,36 @@ std::string offer_choices(std::string_view value) {
   return lines + "\n";
 }
 
-std::string offers_of(const Manual& manual, std::span<const std::string> words, bool is_script) {
-  const auto chosen = std::ranges::find_if(manual.sections, [&](const Manual::Section& section) {
-    return section.command.empty() || std::ranges::contains(words, section.command);
-  });
-  const bool before_command = chosen == manual.sections.end();
-  std::string offers;
-  for (const Manual::Entry& entry : (before_command ? manual.sections.front() : *chosen).entries) {
-    if (entry.is_own && is_script) continue;
-    if (!entry.value.empty() && (words.back() == entry.name || words.back() == entry.short_name))
-      return offer_choices(entry.value);
-    // These may stand before the command.
-    if (!before_command || entry.name.starts_with("--bootstrap-") || entry.name == "--command-config")
-      offers += offer(entry.name, entry.help);
-  }
-  for (const Manual::Section& section : manual.sections) {
-    if (before_command && !(section.is_own && is_script)) offers += offer(section.command, section.help);
-  }
-  return offers;
-}
-
-// The actions without their dashes, until one is given. `arguments` follow the tool's name.
-std::string offer_actions(const Manual& manual, std::span<const std::string> arguments) {
+// `arguments` follow the tool's name.
+std::string offers_of(const ToolSpec& spec, std::span<const std::string> arguments, bool is_script) {
+  const Dialect dialect = is_script ? spec.dialect : Dialect::native;
+  // The next word shows whether an option waits for its value. A script may be given its command late.
   std::vector<std::string> with_next(arguments.begin(), arguments.end());
   with_next.emplace_back("next");
-  const usage::ScannedLine line = usage::scan(manual, with_next);
-  if (line.positionals != std::vector<size_t>{arguments.size()}) return {};
-  std::string offers;
-  for (const Manual::Entry& entry : manual.sections.front().entries) {
-    if (!entry.is_action) continue;
-    if (line.has(entry.name)) return {};
-    offers += offer(entry.name.substr(2), entry.help);
+  const Scan line = scan(spec, Dialect::native, with_next);
+  const auto options = options_of(spec, line.command, dialect);
+  for (const Option* option : options) {
+    const std::string_view last = arguments.empty() ? "-" : std::string_view(arguments.back());
+    if (option->takes_value() && (last == option->name || last == short_name_of(spec, *option, dialect)))
+      return offer_choices(option->shown_value());
   }
+  const bool offers_actions = !is_script && line.words.size() == 1 &&
+                              std::ranges::none_of(line.options, [](const auto& one) { return one.option->is_action; });
+  std::string words, offers;
+  for (const Option* option : options) {
+    if (option->is_action && offers_actions) words += offer(option->name.substr(2), option->help);
+    if (line.command != nullptr || option->is_for_connection()) offers += offer(option->name, option->help);
+  }
+  if (line.command != nullptr && spec.dialect == Dialect::argparse) offers += offer("--help", "Shows the help.");
+  if (line.command != nullptr) return words + offers;
+  for (const Command* command : named_commands(spec, dialect)) offers += offer(command->name, command->help);
   return offers;
 }
 
 std::string offers_behind(std::span<const std::string> words) {
-  if (const Tool* script = find_tool(io::base_name(words[0]))) return offers_of(script->manual(), words, true);
-  if (const Tool* tool = words.size() > 1 ? find_tool(words[1]) : nullptr) {
-    const Manual manual = tool->manual();
-    const bool is_script = words[1] != tool->name;
-    return (is_script ? "" : offer_actions(manual, words.subspan(2))) + offers_of(manual, words, is_script);
-  }
+  if (const Tool* script = find_tool(io::base_name(words[0]))) return offers_of(script->spec(), words.subspan(1), true);
+  if (const Tool* tool = words.size() > 1 ? find_tool(words[1]) : nullptr)
+    return offers_of(tool->spec(), words.subspan(2), words[1] != tool->name);
   if (words.size() > 2 || (words.size() == 2 && words[1] != "help")) return {};
   std::string offers;
   for (const Tool& one : tools()) offers += offer(one.name, one.summary);
@@ -120,11 +95,26 @@ std::string offers_behind(std::span<const std::string> words) {
 
 }  // namespace
 
-Manual completion_manual() { return completion_line().manual(); }
+ToolSpec completion_spec() {
+  return {
+      .program = "castellan completion",
+      .purpose = "Prints a shell script that completes commands and options.",
+      .commands = {{"bash", "Prints the script for bash.", {}},
+                   {"zsh", "Prints the script for zsh.", {}},
+                   {"fish", "Prints the script for fish.", {}},
+                   {"words",
+                    "Prints the possible next words, one per line, each with a tab and its help. The scripts call it.",
+                    {},
+                    "WORD",
+                    "The words that have been typed, after --."}},
+      .native = {
+          .examples = {{"Enable completion in this bash session", "source <(castellan completion bash)"},
+                       {"Install completion for zsh, into a folder of $fpath", "castellan completion zsh > _castellan"},
+                       {"Install completion for fish, into its completions folder",
+                        "castellan completion fish > castellan.fish"}}}};
+}
 
-int run_completion(std::span<const std::string> arguments, Environment& environment) {
-  const Parsed parsed = completion_line().parse(arguments, environment.files);
-  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
+int run_completion(Parsed& parsed, Environment& environment) {
   if (parsed.command == "words") return end_with(0, offers_behind(parsed.positionals), environment);
   std::string names = "castellan";
   for (const Tool& tool : tools()) {

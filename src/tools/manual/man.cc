@@ -10,21 +10,14 @@
 #include <fstream>
 
 #include "common/base/upper_case.h"
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
 #include "tools/exceptions.h"
 #include "tools/tools.h"
 #include "tools/usage/help.h"
-#include "tools/usage/scanned_line.h"
 #include "tools/version.h"
 
 namespace castellan::cli {
 namespace {
-
-CommandLine man_line() {
-  return {"castellan man",
-          "Writes a man page for each tool into a folder. Creates the folder if necessary.",
-          {{"", "", {}, "DIR", "The folder, such as /usr/local/share/man/man1."}}};
-}
 
 // One line of roff that says the text.
 std::string roff(std::string_view text) {
@@ -44,39 +37,38 @@ std::string page_head(std::string_view name, std::string_view summary) {
                      upper_case(name), program_version, name, roff(summary));
 }
 
-std::string variables_and_examples(std::span<const usage::HelpRow> variables,
-                                   std::span<const usage::Example> examples) {
+std::string variables_and_examples(std::span<const usage::HelpRow> variables, std::span<const Example> examples) {
   std::string text = variables.empty() ? "" : ".SH ENVIRONMENT\nThe kafka\\-* names ignore these variables.\n";
   for (const usage::HelpRow& variable : variables)
     text += fmt::format(".TP\n.B {}\n{}\n", variable.term, roff(variable.text));
   text += ".SH EXAMPLES\n";
-  for (const usage::Example& example : examples)
+  for (const Example& example : examples)
     text += fmt::format(".TP\n{}:\n\\fB{}\\fR\n", roff(example.purpose), roff(example.command));
   return text;
 }
 
 std::string tool_page(const Tool& tool) {
-  const Manual manual = tool.manual();
-  const Manual::Section& first = manual.sections.front();
-  const std::string shape = first.command.empty() ? "[OPTION...] " + first.positional : "COMMAND [OPTION...]";
+  const ToolSpec spec = tool.spec();
+  const Command* only = spec.only_command();
+  const std::string shape = only != nullptr ? fmt::format("[OPTION...] {}", only->positional) : "COMMAND [OPTION...]";
   std::string page = page_head(fmt::format("castellan-{}", tool.name), tool.summary);
-  const auto actions = first.command.empty() ? usage::command_names(manual) : std::vector<std::string>();
-  std::string action = fmt::format("{}{} ", fmt::join(actions, "|"), usage::plain_argument_shape(tool));
+  const auto actions = only != nullptr ? command_names(spec) : std::vector<std::string>();
+  std::string action = fmt::format("{}{} ", fmt::join(actions, "|"), usage::plain_argument_shape(spec));
   if (action.starts_with(' ')) action.erase(0, 1);
   page += fmt::format(".B castellan {}\n{}\n", roff(tool.name), roff(action + shape));
   if (!tool.script.empty()) page += fmt::format(".br\n.B {}\n{}\n", roff(tool.script), roff(shape));
-  page += fmt::format(".SH DESCRIPTION\n{}\n.SH {}\n", roff(manual.purpose),
-                      first.command.empty() ? "OPTIONS" : "COMMANDS");
-  for (const Manual::Section& section : manual.sections) {
-    if (!section.command.empty())
-      page += fmt::format(".SS {} {}\n{}\n", roff(section.command), section.positional, roff(section.help));
-    for (const Manual::Entry& entry : section.entries) {
-      page += fmt::format(".TP\n\\fB{}\\fR \\fI{}\\fR\n{}\n",
-                          roff(entry.short_name.empty() ? entry.name : entry.name + ", " + entry.short_name),
-                          roff(entry.value), roff(entry.is_required ? "REQUIRED: " + entry.help : entry.help));
+  page += fmt::format(".SH DESCRIPTION\n{}\n.SH {}\n", roff(spec.purpose), only != nullptr ? "OPTIONS" : "COMMANDS");
+  for (const Command& command : spec.commands) {
+    if (only == nullptr)
+      page += fmt::format(".SS {} {}\n{}\n", roff(command.name), command.positional, roff(command.help));
+    for (const Option* option : options_of(spec, &command, Dialect::native)) {
+      const std::string names =
+          fmt::format("{}{}{}", option->name, option->short_name.empty() ? "" : ", ", option->short_name);
+      page += fmt::format(".TP\n\\fB{}\\fR \\fI{}\\fR\n{}\n", roff(names), roff(option->shown_value()),
+                          roff(usage::option_help(*option)));
     }
   }
-  page += variables_and_examples(usage::variables_of(tool, manual, nullptr), usage::examples_of(tool, nullptr));
+  page += variables_and_examples(usage::variables_of(spec, nullptr), spec.native.examples);
   return page + ".SH SEE ALSO\n.BR castellan (1)\n";
 }
 
@@ -97,10 +89,10 @@ Result<void> write_pages(const std::string& folder) {
     for (const std::string_view script : tool.script_names())
       TRY_VOID(write_page(folder, script, fmt::format(".so man1/{}.1\n", name)));
   }
-  for (const usage::ToolGroup& group : usage::tool_groups()) {
-    index += fmt::format(".SS {}\n", group.title);
-    for (const usage::CatalogEntry& entry : group.entries)
-      index += fmt::format(".TP\n.BR castellan\\-{} (1)\n{}\n", roff(entry.tool), roff(find_tool(entry.tool)->summary));
+  for (const auto& [title, members] : usage::tools_by_title()) {
+    index += fmt::format(".SS {}\n", title);
+    for (const Tool* tool : members)
+      index += fmt::format(".TP\n.BR castellan\\-{} (1)\n{}\n", roff(tool->name), roff(tool->summary));
   }
   return write_page(folder, "castellan",
                     index + variables_and_examples(usage::all_variables(), usage::first_examples()));
@@ -108,13 +100,16 @@ Result<void> write_pages(const std::string& folder) {
 
 }  // namespace
 
-Manual man_manual() { return man_line().manual(); }
+ToolSpec man_spec() {
+  return {.program = "castellan man",
+          .purpose = "Writes a man page for each tool into a folder. Creates the folder if necessary.",
+          .commands = {{"", "", {}, "DIR", "The folder, such as /usr/local/share/man/man1."}},
+          .native = {.examples = {{"Install the man pages for this user", "castellan man ~/.local/share/man/man1"}}}};
+}
 
-int run_man(std::span<const std::string> arguments, Environment& environment) {
-  const Parsed parsed = man_line().parse(arguments, environment.files);
-  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
+int run_man(Parsed& parsed, Environment& environment) {
   if (parsed.positionals.size() > 1 || parsed.positionals[0].empty())
-    return end_with(1, man_line().error_text("name one folder"), environment);
+    return end_with(1, parsed.usage("name one folder").error().message + "\n", environment);
   return end_with(write_pages(parsed.positionals[0]), environment);
 }
 

@@ -8,7 +8,8 @@
 
 #include "client/admin/admin.h"
 #include "common/config/server_config.h"
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
+#include "tools/environment.h"
 
 namespace castellan::cli::pod {
 

@@ -48,25 +48,25 @@ Result<std::string> node_subject_pattern(const std::string& text) {
 }
 
 Result<std::string> fill_template(std::string text, const Parsed& parsed, Environment& environment) {
-  const std::string pod = *parsed.value("--pod-name");
+  const std::string pod = *parsed.find("pod-name");
   const auto ordinal = parse_number<uint16_t>(pod.substr(pod.rfind('-') + 1));
   if (!ordinal)
     return fail(ErrorCode::INVALID_CONFIG, "--pod-name {} does not end with the ordinal of a StatefulSet", pod);
   if (text.contains("@RACK@")) {
-    if (!parsed.has("--rack-label") || !parsed.has("--node-name"))
+    if (!parsed.has("rack-label") || !parsed.has("node-name"))
       return fail(ErrorCode::INVALID_CONFIG, "@RACK@ needs --rack-label and --node-name");
-    const auto read = [&] { return read_node_label(*parsed.value("--node-name"), *parsed.value("--rack-label")); };
+    const auto read = [&] { return read_node_label(*parsed.find("node-name"), *parsed.find("rack-label")); };
     replace_all(text, "@RACK@", wait_for_value(read, environment));
   }
   if (text.contains("@EXTERNAL_HOST@")) {
-    std::string host = parsed.value("--external-host").value_or("");
+    std::string host = parsed.find("external-host").value_or("");
     if (host.empty()) host = wait_for_value([&] { return read_load_balancer_host(pod + "-external"); }, environment);
     replace_all(text, "@EXTERNAL_HOST@", config::is_ipv6(host) ? fmt::format("[{}]", host) : host);
   }
   replace_all(text, "@POD_NAME@", pod);
   replace_all(text, "@ORDINAL@", std::to_string(*ordinal));
-  replace_all(text, "@NODE_ID@", std::to_string(parsed.number("--first-node-id", 0) + *ordinal));
-  replace_all(text, "@NODE_PORT@", std::to_string(parsed.number("--first-node-port", 0) + *ordinal));
+  replace_all(text, "@NODE_ID@", std::to_string(parsed.integer("first-node-id", 0) + *ordinal));
+  replace_all(text, "@NODE_PORT@", std::to_string(parsed.integer("first-node-port", 0) + *ordinal));
   if (text.contains("@NODE_SUBJECT@")) {
     TRY(const std::string pattern, node_subject_pattern(text));
     replace_all(text, "@NODE_SUBJECT@", pattern);
@@ -77,8 +77,8 @@ Result<std::string> fill_template(std::string text, const Parsed& parsed, Enviro
 }  // namespace
 
 Result<config::ServerConfig> write_config(const Parsed& parsed, Environment& environment) {
-  const std::string output = *parsed.value("--output");
-  TRY(std::string text, read_input(*parsed.value("--template"), environment.files));
+  const std::string output = *parsed.find("output");
+  TRY(std::string text, read_input(*parsed.find("template"), environment.files));
   TRY(text, fill_template(std::move(text), parsed, environment));
   TRY_VOID(environment.files.replace_file(output, as_bytes(text)));
   TRY(auto properties, config::parse_properties(text, output));

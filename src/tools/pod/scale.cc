@@ -46,7 +46,7 @@ bool is_leaving(int32_t id, int64_t first_id, int64_t remaining) {
 
 Result<void> survey_brokers(Admin& admin, const Parsed& parsed, Survey& survey) {
   const auto leaves = [&](int32_t id) {
-    return is_leaving(id, parsed.number("--first-broker-id", 0), parsed.number("--brokers", 0));
+    return is_leaving(id, parsed.integer("first-broker-id", 0), parsed.integer("brokers", 0));
   };
   const wire::DescribeClusterRequest request{.include_fenced_brokers = true};
   TRY(const auto cluster, admin.ask<wire::DescribeClusterResponse>("describeCluster", Route::broker(), request));
@@ -66,7 +66,7 @@ Result<void> survey_brokers(Admin& admin, const Parsed& parsed, Survey& survey) 
       for (const int32_t replica : partition.replicas) {
         if (!leaves(replica)) continue;
         ++survey.replicas[replica];
-        if (std::cmp_greater(factor, parsed.number("--brokers", 0)))
+        if (std::cmp_greater(factor, parsed.integer("brokers", 0)))
           survey.too_wide[name] = std::max(survey.too_wide[name], factor);
       }
     }
@@ -77,7 +77,7 @@ Result<void> survey_brokers(Admin& admin, const Parsed& parsed, Survey& survey) 
 Result<void> survey_voters(Admin& admin, const Parsed& parsed, Survey& survey) {
   TRY(survey.voters, describe_voters(admin));
   std::ranges::copy_if(survey.voters, std::back_inserter(survey.leaving_voters),
-                       [&](const Voter& voter) { return is_leaving(voter.id, 0, parsed.number("--controllers", 0)); });
+                       [&](const Voter& voter) { return is_leaving(voter.id, 0, parsed.integer("controllers", 0)); });
   return {};
 }
 
@@ -92,7 +92,7 @@ Result<Survey> survey_cluster(Admin& admin, const Parsed& parsed) {
 // An upgrade that repairs a broken cluster must not depend on that cluster.
 Result<void> without_cluster(const Error& why, const Parsed& parsed, Environment& environment) {
   const auto exists = [](const std::string& pod) { return doctor::look_up_host(pod).has_value(); };
-  if (parsed.has("--shrinks") || std::ranges::any_of(parsed.values("--next-pod"), exists))
+  if (parsed.has("shrinks") || std::ranges::any_of(parsed.values("next-pod"), exists))
     return fail(refusal, "The scale-down is refused, because the cluster cannot be checked: {}", why.message);
   environment.out << fmt::format("The cluster does not respond ({}). No pod is known to be removed.\n", why.message);
   return {};
@@ -105,7 +105,7 @@ std::string how_to_lower_replication(const Survey& survey, const Parsed& parsed)
   return fmt::format(
       "Only {} brokers would remain, but the replication factor of these topics is higher: {}.\n"
       "Keep the brokers, or lower the replication factor as doc/operations/kubernetes.md describes.",
-      parsed.number("--brokers", 0), doctor::some_of(topics));
+      parsed.integer("brokers", 0), doctor::some_of(topics));
 }
 
 std::string how_to_move_replicas(const Survey& survey, const Parsed& parsed) {
@@ -166,9 +166,9 @@ Result<void> check_remaining_voters(Admin& admin, const Survey& survey) {
 Result<void> drain_leaving_brokers(const Admin& admin, const Survey& survey, const Parsed& parsed,
                                    Environment& environment) {
   const std::string brokers = fmt::format("{}", fmt::join(std::views::keys(survey.leaving_brokers), ","));
-  const auto drained = balancer::run_for_chart(
-      {"drain", "--brokers", brokers, "--timeout", parsed.value("--balance-timeout").value_or("")}, admin.options(),
-      environment);
+  const auto drained =
+      balancer::run_for_chart({"drain", "--brokers", brokers, "--timeout", parsed.find("balance-timeout").value_or("")},
+                              admin.options(), environment);
   if (drained) return {};
   return fail(refusal,
               "The scale-down is refused, because brokers {} are not empty.\n{}\nUpgrade again to continue. To keep "
@@ -179,11 +179,11 @@ Result<void> drain_leaving_brokers(const Admin& admin, const Survey& survey, con
 }  // namespace
 
 Result<void> check_scale(const Parsed& parsed, Environment& environment) {
-  TRY(auto options, connection_of(parsed, *parsed.value("--bootstrap-server")));
+  TRY(auto options, connection_of(parsed, *parsed.find("bootstrap-server")));
   Admin admin(std::move(options));
   auto survey = survey_cluster(admin, parsed);
   if (!survey) return without_cluster(survey.error(), parsed, environment);
-  if (parsed.has("--balance-timeout") && !survey->leaving_brokers.empty() && survey->too_wide.empty()) {
+  if (parsed.has("balance-timeout") && !survey->leaving_brokers.empty() && survey->too_wide.empty()) {
     TRY_VOID(check_remaining_voters(admin, *survey));
     TRY_VOID(drain_leaving_brokers(admin, *survey, parsed, environment));
     TRY(survey, survey_cluster(admin, parsed));
@@ -196,10 +196,10 @@ Result<void> check_scale(const Parsed& parsed, Environment& environment) {
 }
 
 Result<void> finish_scale(const Parsed& parsed, Environment& environment) {
-  TRY(auto options, connection_of(parsed, *parsed.value("--bootstrap-server")));
+  TRY(auto options, connection_of(parsed, *parsed.find("bootstrap-server")));
   Admin admin(std::move(options));
   auto survey = survey_cluster(admin, parsed);
-  if (!survey && !parsed.has("--shrinks")) return without_cluster(survey.error(), parsed, environment);
+  if (!survey && !parsed.has("shrinks")) return without_cluster(survey.error(), parsed, environment);
   // The Job's deadline limits this loop.
   for (Retry retry(environment);; survey = survey_cluster(admin, parsed)) {
     const auto removed = survey ? remove_leaving_nodes(admin, *survey, environment) : unexpected(survey.error());
@@ -210,7 +210,7 @@ Result<void> finish_scale(const Parsed& parsed, Environment& environment) {
     return fail(refusal, "Removed brokers have replicas. Their volumes are kept. Scale up again.\n{}",
                 how_to_move_replicas(*survey, parsed));
   }
-  if (parsed.has("--balance-timeout")) fill_new_brokers(admin, parsed, environment);
+  if (parsed.has("balance-timeout")) fill_new_brokers(admin, parsed, environment);
   return {};
 }
 

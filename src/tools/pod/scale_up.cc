@@ -23,9 +23,9 @@ Result<Ids> find_new_brokers(client::admin::Admin& admin, const Parsed& parsed) 
       with_replicas.insert(partition.replicas.begin(), partition.replicas.end());
   }
   Ids found;
-  for (int64_t ordinal = 0; ordinal < parsed.number("--brokers", 0); ++ordinal) {
-    const auto id = static_cast<int32_t>(parsed.number("--first-broker-id", 0) + ordinal);
-    if (ordinal >= parsed.number("--previous-brokers", INT32_MAX) || !with_replicas.contains(id)) found.push_back(id);
+  for (int64_t ordinal = 0; ordinal < parsed.integer("brokers", 0); ++ordinal) {
+    const auto id = static_cast<int32_t>(parsed.integer("first-broker-id", 0) + ordinal);
+    if (ordinal >= parsed.integer("previous-brokers", INT32_MAX) || !with_replicas.contains(id)) found.push_back(id);
   }
   return found;
 }
@@ -42,15 +42,15 @@ Result<void> wait_until_running(client::admin::Admin& admin, const Ids& brokers,
 }
 
 Result<void> undrain_and_rebalance(client::admin::Admin& admin, const Parsed& parsed, Environment& environment) {
-  const std::chrono::seconds timeout(parsed.number("--balance-timeout", 0));
+  const std::chrono::seconds timeout(parsed.integer("balance-timeout", 0));
   const auto ends_at = std::chrono::steady_clock::now() + timeout;
   TRY(const Ids brokers, find_new_brokers(admin, parsed));
   TRY_VOID(wait_until_running(admin, brokers, client::Deadline::in(timeout), environment));
   bool has_receiver = false;
   TRY(const Ids running, balancer::running_brokers(admin));
   for (const int32_t id : running) {
-    const int64_t ordinal = id - parsed.number("--first-broker-id", 0);
-    if (ordinal < 0 || ordinal >= parsed.number("--brokers", 0)) continue;
+    const int64_t ordinal = id - parsed.integer("first-broker-id", 0);
+    if (ordinal < 0 || ordinal >= parsed.integer("brokers", 0)) continue;
     // An older broker may be restarting for this upgrade. It has the mark if a scale-down was given up.
     const auto settings = balancer::describe_dynamic_settings(admin, id);
     if (!settings) continue;

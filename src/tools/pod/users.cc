@@ -39,10 +39,10 @@ Result<Passwords> read_passwords(const std::string& folder, const io::FileSystem
 Result<void> apply_passwords(const Passwords& wanted, const Passwords& applied, const Parsed& parsed,
                              Environment& environment) {
   using client::admin::Route;
-  const auto mechanism = parsed.value("--mechanism") == "SCRAM-SHA-256" ? security::ScramMechanism::SCRAM_SHA_256
-                                                                        : security::ScramMechanism::SCRAM_SHA_512;
+  const auto mechanism = parsed.find("mechanism") == "SCRAM-SHA-256" ? security::ScramMechanism::SCRAM_SHA_256
+                                                                     : security::ScramMechanism::SCRAM_SHA_512;
   const auto number = static_cast<int8_t>(mechanism);
-  TRY(auto options, connection_of(parsed, *parsed.value("--bootstrap-server")));
+  TRY(auto options, connection_of(parsed, *parsed.find("bootstrap-server")));
   client::admin::Admin admin(std::move(options));
   TRY(const auto existing, admin.ask<wire::DescribeUserScramCredentialsResponse>(
                                "describeUserScramCredentials", Route::broker(),
@@ -54,7 +54,7 @@ Result<void> apply_passwords(const Passwords& wanted, const Passwords& applied, 
     if (std::ranges::none_of(user.credential_infos, [number](const auto& info) { return info.mechanism == number; }))
       continue;
     if (!wanted.contains(user.user)) {
-      if (parsed.has("--delete-others")) request.deletions.push_back({user.user, number});
+      if (parsed.has("delete-others")) request.deletions.push_back({user.user, number});
     } else if (applied.contains(user.user) && applied.at(user.user) == wanted.at(user.user)) {
       changed.erase(user.user);
     }
@@ -78,11 +78,11 @@ Result<void> apply_passwords(const Passwords& wanted, const Passwords& applied, 
 }  // namespace
 
 Result<void> sync_users(const Parsed& parsed, Environment& environment) {
-  TRY_VOID(connection_of(parsed, *parsed.value("--bootstrap-server")));
+  TRY_VOID(connection_of(parsed, *parsed.find("bootstrap-server")));
   Passwords applied;
   MonotonicTime next_comparison;
   for (Retry retry(environment);;) {
-    const auto wanted = read_passwords(*parsed.value("--users"), environment.files);
+    const auto wanted = read_passwords(*parsed.find("users"), environment.files);
     Result<void> done = wanted ? Result<void>() : unexpected(wanted.error());
     if (wanted && (*wanted != applied || environment.clock.monotonic() >= next_comparison)) {
       done = apply_passwords(*wanted, applied, parsed, environment);

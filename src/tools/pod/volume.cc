@@ -34,7 +34,7 @@ class Volume {
     const auto& advertised =
         server.is_controller ? server.advertised_controller_listeners : server.advertised_broker_listeners;
     own_host_ = advertised.front().host;
-    if (runs_in_kubernetes()) record_ = parsed.value("--cluster-record");
+    if (runs_in_kubernetes()) record_ = parsed.find("cluster-record");
   }
 
   Result<void> prepare() {
@@ -52,7 +52,7 @@ class Volume {
  private:
   // The file is read for each attempt, because a ConfigMap can change.
   Result<std::vector<config::HostPort>> read_members() const {
-    const std::string path = *parsed_.value("--members");
+    const std::string path = *parsed_.find("members");
     TRY(const std::string text, read_input(path, environment_.files));
     std::vector<config::HostPort> members;
     for (const std::string_view line : words::split(text, '\n')) {
@@ -65,7 +65,7 @@ class Volume {
   }
 
   Result<void> check_expected(const std::string& cluster_id, std::string_view owner) const {
-    const std::string expected = parsed_.value("--cluster-id").value_or(cluster_id);
+    const std::string expected = parsed_.find("cluster-id").value_or(cluster_id);
     if (expected == cluster_id) return {};
     return fail(ErrorCode::INCONSISTENT_CLUSTER_ID,
                 "{} has the cluster id {}, but clusterId is {}. Correct or remove clusterId", owner, cluster_id,
@@ -91,7 +91,7 @@ class Volume {
       const auto allowed = may_form_cluster();
       if (allowed) {
         environment_.out << "All volumes are empty. This node forms a new cluster.\n";
-        return format(parsed_.value("--cluster-id").value_or(random_uuid(environment_.entropy).text()), "--standalone");
+        return format(parsed_.find("cluster-id").value_or(random_uuid(environment_.entropy).text()), "--standalone");
       }
       retry_.pause(fmt::format("The volume is empty, and no quorum leader was found ({}). {}", running.error().message,
                                allowed.error().message));
@@ -146,9 +146,9 @@ class Volume {
 
   Result<std::string> format(const std::string& cluster_id, const std::string& voters) {
     std::vector<std::string> arguments{"format", "--ignore-formatted", "--cluster-id=" + cluster_id, "--config",
-                                       *parsed_.value("--output")};
+                                       *parsed_.find("output")};
     if (server_.is_controller) arguments.push_back(voters);
-    if (run_storage(arguments, environment_) != 0)
+    if (run_tool("storage", arguments, environment_) != 0)
       return fail(ErrorCode::KAFKA_STORAGE_ERROR, "The volume could not be formatted");
     return cluster_id;
   }

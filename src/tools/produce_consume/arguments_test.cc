@@ -2,6 +2,7 @@
 // Castellan authors
 
 #include "tools/produce_consume/arguments.h"
+#include "tools/usage/point_in_time.h"
 
 #include <gtest/gtest.h>
 
@@ -19,10 +20,10 @@ TEST(ConsumeArguments, a_time_is_an_age_a_date_or_a_timestamp) {
                                                    {"2023-11-14T22:13:20.5Z", now + 500},
                                                    {"2023-11-14T22:13:20.012345", now + 12},
                                                    {"2023-11-14T17:13:20-05:00", now}};
-  for (const auto& [text, time] : cases) EXPECT_EQ(parse_point_in_time(text, now).value_or(-1), time) << text;
+  for (const auto& [text, time] : cases) EXPECT_EQ(usage::parse_point_in_time(text, now).value_or(-1), time) << text;
   for (const char* text :
        {"", "-1", "30", "20270105", "1700000000", "2023-02-30", "2023-11-14T25:00", "1M", "9999999999999999d"})
-    EXPECT_FALSE(parse_point_in_time(text, now)) << text;
+    EXPECT_FALSE(usage::parse_point_in_time(text, now)) << text;
 }
 
 TEST(ConsumeArguments, only_known_escapes_are_replaced) {

@@ -59,7 +59,10 @@ void DeliveryReport::print_failure(const std::vector<int64_t>& lines, std::strin
   must_stop_ |= !concerns_only_its_records(error.code);
   clear_progress();
   environment_.err << fmt::format("{}: {}{} {}: {}\n", outcome, unit_, lines.size() == 1 ? "" : "s",
-                                  number_ranges(lines), describe(error));
+                                  number_ranges(lines), describe(error, environment_));
+  // An idempotent producer is refused before it has named a topic.
+  if (error.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED)
+    environment_.err << fmt::format("This user needs Write on the topic {}.\n", topic_);
 }
 
 Result<void> DeliveryReport::finish(int64_t last_line, bool has_read_all, bool has_acks) const {

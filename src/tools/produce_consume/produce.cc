@@ -18,62 +18,26 @@
 namespace castellan::cli::records {
 namespace {
 
-const CommandLine& produce_line() {
-  static const CommandLine line{
-      "castellan produce",
-      "Writes each line of standard input to a topic. The exit code is 0 only if every record was acknowledged. "
-      "Otherwise it prints the numbers of the lines that failed.",
-      {{.options = with_client_options({
-            value_option("--key", "-k", "The key of every record."),
-            value_option("--key-separator", "-K", "Splits each line at this text into the key and the value."),
-            {"--header", "-H", Option::Kind::repeated, false, 0,
-             "Adds the header KEY=VALUE to every record. May be repeated."},
-            value_option("--partition", "-p", "Writes to this partition. Default: the key selects it, as in Java.",
-                         Option::Type::int32),
-            flag_option("--empty-as-null", "-Z", "Sends an empty key or value as null. A null value is a tombstone."),
-            value_option("--delimiter", "-D",
-                         "The text between records, such as \\0. Default: the lines of a text. With \\n, a carriage "
-                         "return and a byte order mark stay."),
-            flag_option("--whole-input", "", "Sends the whole input as one record."),
-            flag_option("--json", "",
-                        "Reads one JSON object per line, as consume --json prints it. Keeps the key, value, headers, "
-                        "timestamp and partition."),
-            flag_option("--repartition", "", "With --json, ignores the partitions in the input."),
-            {.name = "--compression",
-             .short_name = "-z",
-             .kind = Option::Kind::value,
-             .help = "The compression codec. Default: none.",
-             .choices = "none|gzip|snappy|lz4|zstd"},
-            flag_option("--verbose", "-v", "Prints the partition and the offset of each record."),
-        }),
-        .positional = "TOPIC",
-        .positional_help = "The name of the topic. The broker creates a missing one if auto.create.topics.enable is "
-                           "set."}}};
-  return line;
-}
-
 Result<void> check_produce_options(const Parsed& parsed) {
-  const CommandLine& line = produce_line();
   if (parsed.positionals.size() > 1)
-    return usage_error(line, "it takes one topic, and reads the records from standard input");
-  TRY_VOID(check_exclusion(line, parsed, "--json",
-                           {"--key", "--key-separator", "--empty-as-null", "--delimiter", "--whole-input"}));
-  TRY_VOID(check_exclusion(line, parsed, "--key", {"--key-separator"}));
-  TRY_VOID(check_exclusion(line, parsed, "--whole-input", {"--delimiter"}));
-  if (parsed.value("--delimiter") == "") return usage_error(line, "--delimiter must not be empty");
+    return parsed.usage("it takes one topic, and reads the records from standard input");
+  TRY_VOID(parsed.exclude("json", {"key", "key-separator", "empty-as-null", "delimiter", "whole-input"}));
+  TRY_VOID(parsed.exclude("key", {"key-separator"}));
+  TRY_VOID(parsed.exclude("whole-input", {"delimiter"}));
+  if (parsed.find("delimiter") == "") return parsed.usage("--delimiter must not be empty");
   return {};
 }
 
 Result<ProducerSettings> produce_settings(const Parsed& parsed, ConfigMap properties) {
   TRY_VOID(refuse_transactions(properties));
-  if (const auto codec = parsed.value("--compression")) properties["compression.type"] = *codec;
+  if (const auto codec = parsed.find("compression")) properties["compression.type"] = *codec;
   TRY(ProducerSettings settings, read_producer_settings(properties));
-  if (parsed.has("--timeout") || !properties.contains("delivery.timeout.ms")) {
-    settings.delivery_timeout = Milliseconds(parsed.number("--timeout", 60'000));
+  if (parsed.has("timeout") || !properties.contains("delivery.timeout.ms")) {
+    settings.delivery_timeout = Milliseconds(parsed.integer("timeout", 60'000));
     // A batch does not expire while its request is in flight.
     settings.client.request_timeout = std::min(settings.client.request_timeout, settings.delivery_timeout);
   }
-  if (parsed.has("--timeout")) settings.max_block = settings.delivery_timeout;
+  if (parsed.has("timeout")) settings.max_block = settings.delivery_timeout;
   return settings;
 }
 
@@ -82,12 +46,12 @@ class InputProducer {
   InputProducer(const Parsed& parsed, RecordParser parser, ProducerSettings settings, ConsumerSettings lookup_settings,
                 Environment& environment)
       : topic_(parsed.positionals.front()),
-        is_json_(parsed.has("--json")),
-        is_text_(!parsed.has("--whole-input") && !parsed.has("--delimiter")),
-        delimiter_(parsed.has("--whole-input") ? "" : unescaped(parsed.value("--delimiter").value_or("\n"))),
+        is_json_(parsed.has("json")),
+        is_text_(!parsed.has("whole-input") && !parsed.has("delimiter")),
+        delimiter_(parsed.has("whole-input") ? "" : unescaped(parsed.find("delimiter").value_or("\n"))),
         parser_(std::move(parser)),
         lookup_(std::in_place, std::move(lookup_settings), environment),
-        report_(topic_, delimiter_ == "\n" ? "line" : "record", parsed.has("--verbose"), environment),
+        report_(topic_, delimiter_ == "\n" ? "line" : "record", parsed.has("verbose"), environment),
         producer_(std::move(settings), topic_, surroundings_of(environment),
                   std::bind_front(&DeliveryReport::take_outcome, &report_)) {
     producer_.on_queued([this](int32_t partition) { report_.note_queued(partition, line_); });
@@ -169,7 +133,7 @@ class InputProducer {
 Result<void> produce_input(const Parsed& parsed, Environment& environment) {
   TRY_VOID(check_produce_options(parsed));
   auto parser = RecordParser::of_options(parsed);
-  if (!parser) return usage_error(produce_line(), parser.error().message);
+  if (!parser) return parsed.usage(parser.error().message);
   // The topic's max.message.bytes limits a record, so the producer's own limit is that of its buffer.
   TRY(const ConfigMap properties,
       client_properties(
@@ -183,10 +147,73 @@ Result<void> produce_input(const Parsed& parsed, Environment& environment) {
 
 }  // namespace
 
-int run_produce(std::span<const std::string> arguments, Environment& environment) {
-  return run_tool(produce_line(), arguments, environment, produce_input);
+int run_produce(Parsed& parsed, Environment& environment) {
+  parsed.positionals.append_range(parsed.values("topic"));
+  return run_tool(parsed, environment, produce_input);
 }
 
-Manual produce_manual() { return produce_line().manual(); }
+ToolSpec produce_spec() {
+  return {
+      .program = "castellan produce",
+      .purpose =
+          "Writes each line of standard input to a topic. The exit code is 0 only if every record was acknowledged. "
+          "Otherwise it prints the numbers of the lines that failed.",
+      .commands =
+          {{.options = with_client_options({
+                {.name = "--topic",
+                 .value = "TOPIC",
+                 .repeated = true,
+                 .help = "The same as the argument TOPIC.",
+                 .is_alias = true},
+                {.name = "--key", .short_name = "-k", .value = "KEY", .help = "The key of every record."},
+                {.name = "--key-separator",
+                 .short_name = "-K",
+                 .value = "KEY_SEPARATOR",
+                 .help = "Splits each line at this text into the key and the value."},
+                {.name = "--header",
+                 .short_name = "-H",
+                 .value = "HEADER",
+                 .repeated = true,
+                 .help = "Adds the header KEY=VALUE to every record. May be repeated."},
+                {.name = "--partition",
+                 .short_name = "-p",
+                 .value = "PARTITION",
+                 .type = Option::Type::int32,
+                 .help = "Writes to this partition. Default: the key selects it, as in Java."},
+                {.name = "--empty-as-null",
+                 .short_name = "-Z",
+                 .help = "Sends an empty key or value as null. A null value is a tombstone."},
+                {.name = "--delimiter",
+                 .short_name = "-D",
+                 .value = "DELIMITER",
+                 .help = "The text between records, such as \\0. Default: the lines of a text. With \\n, a carriage "
+                         "return and a byte order mark stay."},
+                {.name = "--whole-input", .help = "Sends the whole input as one record."},
+                {.name = "--json",
+                 .help = "Reads one JSON object per line, as consume --json prints it. Keeps the key, value, headers, "
+                         "timestamp and partition."},
+                {.name = "--repartition", .help = "With --json, ignores the partitions in the input."},
+                {.name = "--compression",
+                 .short_name = "-z",
+                 .value = "COMPRESSION",
+                 .choices = "none|gzip|snappy|lz4|zstd",
+                 .help = "The compression codec. Default: none."},
+                {.name = "--verbose",
+                 .short_name = "-v",
+                 .help = "Prints the partition and the offset of each record."},
+            }),
+            .positional = "TOPIC",
+            .positional_help =
+                "The name of the topic. The broker creates a missing one if auto.create.topics.enable is "
+                "set.",
+            .instead_of_positional = "--topic"}},
+      .native = {
+          .examples = {{"Write one record", "echo hello | castellan produce orders"},
+                       {"Write a record with a key and a header",
+                        "echo alice:book | castellan produce orders --key-separator : --header source=shop"},
+                       {"Write a file as one record", "castellan produce orders --whole-input < order.json"},
+                       {"Copy keys, values, headers and timestamps. Create the copy first to choose its partitions",
+                        "castellan consume orders --json | castellan produce orders-copy --json --repartition"}}}};
+}
 
 }  // namespace castellan::cli::records

@@ -7,8 +7,6 @@
 #include <ostream>
 #include <queue>
 
-#include "tools/own_name.h"
-
 namespace castellan::cli::records {
 namespace {
 
@@ -81,7 +79,7 @@ void RangeReader::report_reset(const TopicPartition& partition, int64_t from, in
                                     from, to);
   }
   // A group's offset may have been out of range before this run.
-  if (!follows_ && (!in_group_ || to > range.start)) note_failure();
+  if (!follows_ && (!in_group_ || to > range.start)) environment_.reporter->note_failure();
 }
 
 void RangeReader::report_new_topic(const TopicPartition& partition) {
@@ -119,8 +117,8 @@ void RangeReader::subscribe(OffsetRanges ranges) {
     held_.insert(partitions.begin(), partitions.end());
   };
   const auto on_revoked = [this](const Partitions& partitions) {
-    open_ = without(open_, partitions);
-    held_ = without(held_, partitions);
+    open_ = client::records::without(open_, partitions);
+    held_ = client::records::without(held_, partitions);
   };
   consumer_.listen({on_assigned, on_revoked});
   consumer_.subscribe_matching([topics](const std::string& topic) { return topics.contains(topic); });

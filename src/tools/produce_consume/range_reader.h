@@ -35,6 +35,8 @@ class RangeReader {
  public:
   RangeReader(ConsumerSettings settings, Environment& environment);
 
+  bool escapes_output() const { return environment_.reporter->escapes_output(); }
+
   // Call one of the two, once. With `adds_partitions`, it also reads the partitions that the topics gain.
   void assign(OffsetRanges ranges, bool adds_partitions = false);
   // Joins the settings' group, and starts at the group's offsets. It returns each record that it has fetched, also

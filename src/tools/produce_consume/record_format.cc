@@ -6,6 +6,7 @@
 #include <array>
 #include <ctime>
 
+#include "common/base/control_characters.h"
 #include "tools/produce_consume/arguments.h"
 
 namespace castellan::cli::records {
@@ -28,14 +29,14 @@ void append_utc_time(int64_t timestamp, std::string& out) {
 
 }  // namespace
 
-RecordFormat::RecordFormat(std::vector<Piece> pieces) : pieces_(std::move(pieces)), escapes_(escapes_output()) {}
+RecordFormat::RecordFormat(std::vector<Piece> pieces) : pieces_(std::move(pieces)) {}
 
 Result<RecordFormat> RecordFormat::parse(std::string_view format) {
   std::vector<Piece> pieces;
   for (size_t at = format.find('%'); at != format.npos; at = format.find('%')) {
     const std::string_view letter = format.substr(at + 1, 1);
     if (letter.empty() || !std::string_view("tpokvshTdKVS%").contains(letter))
-      return mistake("--format has the unknown field '%{}'. The fields are %t %p %o %k %v %h %T %d %K %V %%", letter);
+      return mistake("format has the unknown field '%{}'. The fields are %t %p %o %k %v %h %T %d %K %V %%", letter);
     pieces.push_back({unescaped(format.substr(0, at)), letter.front()});
     format.remove_prefix(at + 2);
   }
@@ -71,7 +72,7 @@ void RecordFormat::append(const ConsumedRecord& record, std::string& out) const 
 
 void RecordFormat::append_bytes(std::optional<BytesView> bytes, std::string& out) const {
   if (!bytes) return;
-  if (escapes_) out += for_output(as_text(*bytes));
+  if (escapes_) out += escape_control_characters(as_text(*bytes));
   else out += as_text(*bytes);
 }
 

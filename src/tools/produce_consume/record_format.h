@@ -2,7 +2,7 @@
 // Castellan authors
 
 // Prints a record by a format such as "%k\t%v\n". On a terminal, control characters in the fields are escaped
-// (tools/own_name.h).
+// (tools/arguments/reporter.h).
 
 #pragma once
 
@@ -19,6 +19,8 @@ class RecordFormat {
   static Result<RecordFormat> parse(std::string_view format);
   // Prints the key, the separator, the value and a line feed.
   static RecordFormat key_and_value(std::string separator);
+  // Escapes the control characters of keys, values and headers from now on, for a terminal.
+  void escape() { escapes_ = true; }
 
   void append(const client::records::ConsumedRecord& record, std::string& out) const;
 
@@ -33,7 +35,7 @@ class RecordFormat {
   void append_headers(const record::Record& record, std::string& out) const;
 
   std::vector<Piece> pieces_;
-  bool escapes_;
+  bool escapes_ = false;
 };
 
 }  // namespace castellan::cli::records

@@ -3,6 +3,8 @@
 
 #include "tools/produce_consume/record_parser.h"
 
+#include "common/base/control_characters.h"
+
 namespace castellan::cli::records {
 namespace {
 
@@ -18,17 +20,17 @@ void add_headers(const std::vector<JsonRecord::Header>& headers, std::vector<rec
 
 Result<RecordParser> RecordParser::of_options(const Parsed& parsed) {
   RecordParser parser;
-  parser.is_json_ = parsed.has("--json");
-  parser.keeps_partition_ = !parsed.has("--repartition");
-  parser.is_empty_null_ = parsed.has("--empty-as-null");
-  parser.key_ = parsed.value("--key");
-  if (const auto separator = parsed.value("--key-separator")) parser.key_separator_ = unescaped(*separator);
-  if (parser.key_separator_ == "") return mistake("--key-separator must not be empty");
-  if (parsed.number("--partition", 0) < 0) return mistake("--partition must not be negative");
-  if (parsed.has("--partition")) parser.partition_ = parsed.number("--partition", 0);
-  for (const std::string& header : parsed.values("--header")) {
+  parser.is_json_ = parsed.has("json");
+  parser.keeps_partition_ = !parsed.has("repartition");
+  parser.is_empty_null_ = parsed.has("empty-as-null");
+  parser.key_ = parsed.find("key");
+  if (const auto separator = parsed.find("key-separator")) parser.key_separator_ = unescaped(*separator);
+  if (parser.key_separator_ == "") return mistake("key-separator must not be empty");
+  if (parsed.integer("partition", 0) < 0) return mistake("partition must not be negative");
+  if (parsed.has("partition")) parser.partition_ = parsed.integer("partition", 0);
+  for (const std::string& header : parsed.values("header")) {
     const size_t equals = header.find('=');
-    if (equals == std::string::npos) return mistake("--header takes KEY=VALUE, not '{}'", header);
+    if (equals == std::string::npos) return mistake("header takes KEY=VALUE, not '{}'", header);
     parser.fixed_headers_.push_back({header.substr(0, equals), header.substr(equals + 1)});
   }
   return parser;
@@ -41,7 +43,7 @@ Result<AddressedRecord> RecordParser::parse(std::string_view text, int64_t now) 
   OutgoingRecord record{.timestamp = now, .key = bytes_of(key_), .headers = headers_};
   if (key_separator_) {
     const size_t at = text.find(*key_separator_);
-    if (at == text.npos) return mistake("it lacks the key separator '{}'", for_message(*key_separator_));
+    if (at == text.npos) return mistake("it lacks the key separator '{}'", escape_control_characters(*key_separator_));
     if (at > 0 || !is_empty_null_) record.key = as_bytes(text.substr(0, at));
     text.remove_prefix(at + key_separator_->size());
   }

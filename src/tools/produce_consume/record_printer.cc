@@ -8,7 +8,7 @@
 namespace castellan::cli::records {
 
 Result<void> RecordPrinter::print(RangeReader& reader) {
-  Output output(reader.consumer());
+  Output output(reader.consumer(), reader.escapes_output());
   Progress progress;
   const bool shows_progress = output_goes_to_a_file();
   while (wants_more()) {
@@ -36,7 +36,7 @@ Result<void> RecordPrinter::format_some(RangeReader& reader, Output& output) {
 
 Result<void> RecordPrinter::print_by_time(RangeReader& reader) {
   constexpr size_t held_bytes_max = 64 << 20;
-  Output output(reader.consumer());
+  Output output(reader.consumer(), reader.escapes_output());
   std::vector<Held> held;
   size_t held_bytes = 0;
   // Sorting by the latest timestamp so far keeps the order within a partition.

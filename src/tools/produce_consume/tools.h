@@ -8,15 +8,15 @@
 
 #include <span>
 
+#include "tools/arguments/parsed.h"
 #include "tools/environment.h"
-#include "tools/manual.h"
 
 namespace castellan::cli::records {
 
-int run_produce(std::span<const std::string> arguments, Environment& environment);
-int run_consume(std::span<const std::string> arguments, Environment& environment);
+int run_produce(Parsed& parsed, Environment& environment);
+int run_consume(Parsed& parsed, Environment& environment);
 
-Manual produce_manual();
-Manual consume_manual();
+ToolSpec produce_spec();
+ToolSpec consume_spec();
 
 }  // namespace castellan::cli::records

@@ -9,10 +9,12 @@
 
 #include "common/base/parse_number.h"
 #include "tools/admin_connection.h"
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
 #include "tools/quorum/describe.h"
 #include "tools/quorum/new_controller.h"
+#include "tools/quorum/quorum_state.h"
 #include "tools/quorum/recover.h"
+#include "tools/quorum/voter_commands.h"
 #include "tools/terminal.h"
 #include "tools/tools.h"
 #include "client/cluster.h"
@@ -31,56 +33,9 @@ namespace castellan::cli {
 
 namespace {
 
-using Kind = Option::Kind;
 
 // Between two attempts at a voter change that cannot be made yet. Apache Kafka's retry.backoff.ms.
 constexpr std::chrono::milliseconds change_pause{100};
-
-CommandLine quorum_command_line() {
-  return {"kafka-metadata-quorum",
-          "Shows the state of the controller quorum, changes its voters, and recovers it.",
-          {{"describe", "Shows the quorum's status or its replication progress.",
-            with_connection({{"--status", "", Kind::flag, false, 0, "Shows the leader, the voters and the observers."},
-                             {"--replication", "", Kind::flag, false, 0, "Shows the log end offset and the lag of each replica."},
-                             {"--human-readable", "", Kind::flag, false, 0, "With --replication, shows how long ago each time was."}, json_option})},
-           {"add-controller", "Adds a controller to the voters.",
-            with_connection({{"--dry-run", "", Kind::flag, false, 0, "Shows the planned change, and changes nothing."}})},
-           {"remove-controller", "Removes a controller from the voters.",
-            with_connection({{"--controller-id", "-i", Kind::value, true, 0, "The id of the controller to remove."},
-                             {"--controller-directory-id", "-d", Kind::value, true, 0, "The directory ID of the controller to remove."},
-                             {"--dry-run", "", Kind::flag, false, 0, "Shows the planned change, and changes nothing."},
-                             {"--unregister", "", Kind::flag, false, 0, "Also unregisters the controller."}})},
-           {"recover", "Makes a stopped controller the only voter of a quorum that has lost its majority or its metadata.",
-            {{"--config", "-c", Kind::value, true, 0, "The controller's configuration file. Its address becomes the only address of the quorum."},
-             {"--from", "", Kind::value, false, 0, "Rebuilds the quorum from the metadata log in this directory, which may be a broker's or a copy."},
-             {"--give-up-changes", "", Kind::flag, false, 0, "With --from, gives up the changes that only this controller has."},
-             {"--keep-isr", "", Kind::flag, false, 0, "Keeps the leaders and ISRs of the log. For brokers of Apache Kafka, which cannot report their logs."},
-             {"--truncate-at-damage", "", Kind::flag, false, 0, "Discards the metadata from the first corrupt record on. Keeps copies of the files."},
-             {"--dry-run", "", Kind::flag, false, 1, "Shows the planned change, and changes nothing."},
-             {"--yes", "", Kind::flag, false, 1, "Applies the recovery."}}},
-           {"drop-metadata", "Makes a stopped node give up its metadata log, so that it fetches the leader's. Keeps a copy.",
-            {{"--config", "-c", Kind::value, true, 0, "The node's configuration file."},
-             {"--from-offset", "", Kind::value, false, 0, "Gives up only the records from this offset on, which the node's message names.", Option::Type::int64},
-             {"--give-up-changes", "", Kind::flag, false, 0, "Accepts that records are no longer served, and stay only in strays."},
-             {"--dry-run", "", Kind::flag, false, 1, "Shows the planned change, and changes nothing."},
-             {"--yes", "", Kind::flag, false, 1, "Moves the metadata log and its snapshots aside."}}},
-           {"compare", "Shows which of several stopped nodes has the longest metadata log.", {}, "DIR", "The metadata log directory of a stopped controller or broker, or a copy."}}};
-}
-
-Result<wire::DescribeQuorumResponse> describe_quorum(client::Cluster& cluster) {
-  wire::DescribeQuorumRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.topic_name = metadata_topic_name;
-  topic.partitions.emplace_back();
-  const auto error_of = [](const wire::DescribeQuorumResponse& response) {
-    if (response.error_code != 0) return top_error(response);
-    if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1) return ErrorCode::NONE;
-    return static_cast<ErrorCode>(response.topics[0].partitions[0].error_code);
-  };
-  TRY(auto response, cluster.ask<wire::DescribeQuorumResponse>(request, 0, error_of));
-  if (const auto error = error_of(response); error != ErrorCode::NONE) return fail(error, "the quorum cannot be described: {}", error_name(error));
-  return response;
-}
 
 Result<bool> is_voter(client::Cluster& cluster, int32_t id, Uuid directory) {
   TRY(const auto quorum, describe_quorum(cluster));
@@ -117,25 +72,25 @@ Result<void> change_voters(client::Cluster& cluster, const Request& request, boo
 
 Result<std::string> describe(client::Cluster& cluster, const Parsed& parsed, bool controllers, Environment& environment) {
   const auto refuse = [](std::string_view words) { return fail(ErrorCode::INVALID_REQUEST, "{}", words); };
-  if (parsed.has("--status") && parsed.has("--replication")) return refuse("Only one of --status or --replication should be specified with describe sub-command");
-  if (!parsed.has("--status") && !parsed.has("--replication")) return refuse("One of --status or --replication must be specified with describe sub-command");
-  if (parsed.has("--replication") && !parsed.has("--json")) {
+  if (parsed.has("status") && parsed.has("replication")) return refuse("Only one of --status or --replication should be specified with describe sub-command");
+  if (!parsed.has("status") && !parsed.has("replication")) return refuse("One of --status or --replication must be specified with describe sub-command");
+  if (parsed.has("replication") && !parsed.has("json")) {
     TRY(const auto quorum, describe_quorum(cluster));
-    return quorum_replication(quorum, parsed.has("--human-readable") ? std::optional(environment.clock.wall()) : std::nullopt);
+    return quorum_replication(quorum, parsed.has("human-readable") ? std::optional(environment.clock.wall()) : std::nullopt);
   }
-  if (parsed.has("--human-readable")) return refuse("The option --human-readable is only supported along with --replication");
+  if (parsed.has("human-readable")) return refuse("The option --human-readable is only supported along with --replication");
   wire::DescribeClusterRequest request;
   if (controllers) request.endpoint_type = 2;
   TRY(const auto described, cluster.ask<wire::DescribeClusterResponse>(request, controllers ? int16_t{1} : int16_t{0}, top_error<wire::DescribeClusterResponse>));
   TRY_VOID(succeeded(described));
   TRY(const auto quorum, describe_quorum(cluster));
-  return (parsed.has("--json") ? quorum_json : quorum_status)(described.cluster_id, quorum);
+  return (parsed.has("json") ? quorum_json : quorum_status)(described.cluster_id, quorum);
 }
 
 Result<std::string> add_controller(client::Cluster& cluster, const Parsed& parsed, const std::optional<config::ConfigMap>& properties, Environment& environment) {
   if (!properties) return fail(ErrorCode::INVALID_REQUEST, "You must supply the configuration file of the controller you are adding when using add-controller.");
   TRY(const auto controller, read_new_controller(*properties, environment.files));
-  if (!parsed.has("--dry-run")) {
+  if (!parsed.has("dry-run")) {
     wire::AddRaftVoterRequest request;
     request.cluster_id.reset();  // any
     request.timeout_ms = 60'000;
@@ -149,20 +104,24 @@ Result<std::string> add_controller(client::Cluster& cluster, const Parsed& parse
     }
     TRY_VOID(change_voters<wire::AddRaftVoterResponse>(cluster, request, true));
   }
-  return fmt::format("{} controller {} with directory id {} and endpoints: {}\n", parsed.has("--dry-run") ? "DRY RUN of adding" : "Added", controller.id,
+  return fmt::format("{} controller {} with directory id {} and endpoints: {}\n", parsed.has("dry-run") ? "DRY RUN of adding" : "Added", controller.id,
                      controller.directory_id, endpoints_text(controller.listeners));
 }
 
 Result<std::string> remove_controller(client::Cluster& cluster, const Parsed& parsed) {
-  const std::string id_text = *parsed.value("--controller-id");
+  const std::string id_text = *parsed.find("controller-id");
   const auto id = parse_number<int32_t>(id_text);
   if (!id) return fail(ErrorCode::INVALID_REQUEST, "could not convert '{}' to an integer", id_text);
   if (*id < 0) return fail(ErrorCode::INVALID_REQUEST, "Invalid negative --controller-id: {}", *id);
-  const std::string directory_text = *parsed.value("--controller-directory-id");
+  const std::string directory_text = *parsed.find("controller-directory-id");
   const auto directory_id = Uuid::parse(directory_text);
   if (!directory_id) return fail(ErrorCode::INVALID_REQUEST, "Failed to parse --controller-directory-id: {} is not the text of a UUID", directory_text);
 
-  const bool dry_run = parsed.has("--dry-run");
+  const bool dry_run = parsed.has("dry-run");
+  if (dry_run && parsed.reporter->is_native()) {
+    TRY(const bool is_known, is_voter(cluster, *id, *directory_id));
+    if (!is_known) return fail(ErrorCode::VOTER_NOT_FOUND, "There is no voter {0} with directory id {1}. 'castellan quorum remove {0}' finds that id itself.", *id, *directory_id);
+  }
   const auto way_out = [&](const Error& why) {
     return fail(why, "{}\nWhen the controller is no voter any more, use `kafka-cluster.sh unregister-controller --id {}` to unregister it.", why.message, *id);
   };
@@ -173,12 +132,12 @@ Result<std::string> remove_controller(client::Cluster& cluster, const Parsed& pa
     request.voter_directory_id = *directory_id;
     if (auto removed = change_voters<wire::RemoveRaftVoterResponse>(cluster, request, false); !removed) {
       const bool no_voter = removed.error().code == ErrorCode::UNSUPPORTED_VERSION || removed.error().code == ErrorCode::VOTER_NOT_FOUND;
-      if (parsed.has("--unregister") && no_voter) return way_out(removed.error());
+      if (parsed.has("unregister") && no_voter) return way_out(removed.error());
       return unexpected(removed.error());
     }
   }
   std::string text = fmt::format("{} KRaft controller {} with directory id {}\n", dry_run ? "DRY RUN of removing" : "Removed", *id, *directory_id);
-  if (!parsed.has("--unregister")) return text;
+  if (!parsed.has("unregister")) return text;
   if (!dry_run) {
     wire::UnregisterControllerRequest request;
     request.controller_id = *id;
@@ -192,6 +151,10 @@ Result<std::string> remove_controller(client::Cluster& cluster, const Parsed& pa
 Result<std::string> run_quorum_command(const Parsed& parsed, Environment& environment) {
   TRY(const AdminConnection connection, read_connection(parsed, "kafka-metadata-quorum", environment.files));
   client::Cluster cluster(connection.options);
+  if (is_voter_command(parsed.command)) {
+    TRY_VOID(run_voter_command(parsed, connection, environment));
+    return "";
+  }
   if (parsed.command == "describe") return describe(cluster, parsed, connection.options.controllers, environment);
   if (parsed.command == "add-controller") return add_controller(cluster, parsed, connection.properties, environment);
   return remove_controller(cluster, parsed);
@@ -199,22 +162,54 @@ Result<std::string> run_quorum_command(const Parsed& parsed, Environment& enviro
 
 }  // namespace
 
-Manual quorum_manual() { return quorum_command_line().manual(); }
+ToolSpec quorum_spec() {
+  ToolSpec spec{.program = "kafka-metadata-quorum", .purpose = "Shows the state of the controller quorum, changes its voters, and recovers it.", .commands = {{"describe", "Shows the quorum's status or its replication progress.",
+            with_connection({{.name = "--status", .help = "Shows the leader, the voters and the observers."},
+                             {.name = "--replication", .help = "Shows the log end offset and the lag of each replica."},
+                             {.name = "--human-readable", .help = "With --replication, shows how long ago each time was."}, json_option})},
+           {"add-controller", "Adds a controller to the voters.",
+            with_connection({{.name = "--dry-run", .help = "Shows the planned change, and changes nothing."}})},
+           {"remove-controller", "Removes a controller from the voters.",
+            with_connection({{.name = "--controller-id", .short_name = "-i", .value = "CONTROLLER_ID", .required = true, .help = "The id of the controller to remove."},
+                             {.name = "--controller-directory-id", .short_name = "-d", .value = "CONTROLLER_DIRECTORY_ID", .required = true, .help = "The directory ID of the controller to remove."},
+                             {.name = "--dry-run", .help = "Shows the planned change, and changes nothing."},
+                             {.name = "--unregister", .help = "Also unregisters the controller."}})},
+           {"recover", "Makes a stopped controller the only voter of a quorum that has lost its majority or its metadata.",
+            {{.name = "--config", .short_name = "-c", .value = "CONFIG", .required = true, .help = "The controller's configuration file. Its address becomes the only address of the quorum."},
+             {.name = "--from", .value = "FROM", .help = "Rebuilds the quorum from the metadata log in this directory, which may be a broker's or a copy."},
+             {.name = "--give-up-changes", .help = "With --from, gives up the changes that only this controller has."},
+             {.name = "--keep-isr", .help = "Keeps the leaders and ISRs of the log. For brokers of Apache Kafka, which cannot report their logs."},
+             {.name = "--truncate-at-damage", .help = "Discards the metadata from the first corrupt record on. Keeps copies of the files."},
+             {.name = "--dry-run", .exclusive_group = 1, .help = "Shows the planned change, and changes nothing."},
+             {.name = "--yes", .exclusive_group = 1, .help = "Applies the recovery."}}},
+           {"drop-metadata", "Makes a stopped node give up its metadata log, so that it fetches the leader's. Keeps a copy.",
+            {{.name = "--config", .short_name = "-c", .value = "CONFIG", .required = true, .help = "The node's configuration file."},
+             {.name = "--from-offset", .value = "FROM_OFFSET", .type = Option::Type::int64, .help = "Gives up only the records from this offset on, which the node's message names."},
+             {.name = "--give-up-changes", .help = "Accepts that records are no longer served, and stay only in strays."},
+             {.name = "--dry-run", .exclusive_group = 1, .help = "Shows the planned change, and changes nothing."},
+             {.name = "--yes", .exclusive_group = 1, .help = "Moves the metadata log and its snapshots aside."}}},
+           {"compare", "Shows which of several stopped nodes has the longest metadata log.", {}, "DIR", "The metadata log directory of a stopped controller or broker, or a copy."}}, .script = {.connection_may_precede_command = true}, 
+      // The --command-config of add-controller is the configuration of the new controller.
+.native = {.changes_cluster = without("describe --dry-run"), .takes_client_file = without("add-controller"), .examples = {{"Show the leader and the voters", "castellan quorum describe --status"},
+                    {"Show the lag of each replica of the metadata log", "castellan quorum describe --replication"},
+                    {"Check that voter 1 can be replaced, after its node was started with a new disk", "castellan quorum replace 1 --dry-run"},
+                    {"Make voter 1 the leader", "castellan quorum transfer-leadership 1"}}}};
+  spec.commands.insert_range(spec.commands.begin() + 1, voter_commands());
+  return spec;
+}
 
-int run_quorum(std::span<const std::string> arguments, Environment& environment) {
+int run_quorum(Parsed& parsed, Environment& environment) {
   on_interrupt_say("A change that has begun is not undone; describe --status shows the voters.");
-  const Parsed parsed = quorum_command_line().parse(command_first(arguments, connection_options()), environment.files);
-  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
   if (parsed.command == "compare") return end_with(compare_directories(parsed.positionals, environment), environment);
   if (parsed.command == "recover" || parsed.command == "drop-metadata") {
-    const auto mode = parsed.has("--yes") ? RecoverMode::yes : parsed.has("--dry-run") ? RecoverMode::dry_run : RecoverMode::show;
-    const auto from_offset = parsed.value("--from-offset").transform([](const std::string& text) { return parse_number<int64_t>(text).value_or(-1); });
-    if (parsed.command == "drop-metadata") return end_with(drop_node_metadata(*parsed.value("--config"), mode, from_offset, parsed.has("--give-up-changes"), environment), environment);
-    const RecoverFlags flags{.from = parsed.value("--from"), .truncates_at_damage = parsed.has("--truncate-at-damage"),
-                             .gives_up_changes = parsed.has("--give-up-changes"), .keeps_isr = parsed.has("--keep-isr")};
-    return end_with(recover_quorum(*parsed.value("--config"), mode, flags, environment), environment);
+    const auto mode = parsed.has("yes") ? RecoverMode::yes : parsed.has("dry-run") ? RecoverMode::dry_run : RecoverMode::show;
+    const auto from_offset = parsed.find("from-offset").transform([](const std::string& text) { return parse_number<int64_t>(text).value_or(-1); });
+    if (parsed.command == "drop-metadata") return end_with(drop_node_metadata(*parsed.find("config"), mode, from_offset, parsed.has("give-up-changes"), environment), environment);
+    const RecoverFlags flags{.from = parsed.find("from"), .truncates_at_damage = parsed.has("truncate-at-damage"),
+                             .gives_up_changes = parsed.has("give-up-changes"), .keeps_isr = parsed.has("keep-isr")};
+    return end_with(recover_quorum(*parsed.find("config"), mode, flags, environment), environment);
   }
-  if (!parsed.has("--bootstrap-server") && !parsed.has("--bootstrap-controller"))
+  if (!parsed.has("bootstrap-server") && !parsed.has("bootstrap-controller"))
     return end_with(1, "kafka-metadata-quorum: error: one of the arguments --bootstrap-server --bootstrap-controller is required\n", environment);
   return end_with(run_quorum_command(parsed, environment), environment);
 }

@@ -116,7 +116,7 @@ class Quorum : public testing::Test {
     auto entropy = io::make_system_entropy();
     Environment environment{files, *clock, *entropy, out, err};
     out.str(""), err.str("");
-    return run_quorum(arguments, environment);
+    return run_tool("quorum", arguments, environment);
   }
   void expect_refusal(std::vector<std::string> arguments, std::string_view words) {
     EXPECT_EQ(run(std::move(arguments)), 1);
@@ -200,7 +200,7 @@ TEST_F(Quorum, recover_and_compare_refuse_what_they_cannot_look_at) {
 
 TEST_F(Quorum, recover_and_compare_explain_themselves) {
   EXPECT_EQ(run({"recover", "--help"}), 0);
-  EXPECT_NE(out.str().find("--dry-run"), std::string::npos);
+  EXPECT_NE(out.str().find("dry-run"), std::string::npos);
   EXPECT_EQ(run({"compare", "--help"}), 0);
   EXPECT_NE(out.str().find("DIR..."), std::string::npos);
 }

@@ -14,30 +14,8 @@ namespace castellan::cli::records {
 
 namespace {
 
-const FlagLine& console_consumer_line() {
-  static const FlagLine line{
-      "kafka-console-consumer", "Prints the records of topics.",
-      with_printing_flags({
-          {.name = "include",
-           .value = "pattern",
-           .help = "Reads all topics that match this regular expression, instead of --topic."},
-          {.name = "from-beginning",
-           .help = "Starts at the earliest offset if the group has no committed offset. Default: the latest offset."},
-          {.name = "partition", .value = "number", .help = "Reads only this partition, without joining a group."},
-          {.name = "offset",
-           .value = "offset",
-           .help = "The start offset in --partition: a number, earliest or latest. Default: latest."},
-          {.name = "isolation-level",
-           .value = "read_uncommitted|read_committed",
-           .help = "read_committed omits the records of open and aborted transactions. Default: read_uncommitted."},
-          {.name = "skip-message-on-error", .help = "Skips a record that cannot be formatted, instead of stopping."},
-          {.name = "consumer.config", .value = "file", .help = "Deprecated: use --command-config."},
-      })};
-  return line;
-}
-
 // An offset, earliest_offset or latest_offset.
-Result<int64_t> read_start(const FlagValues& given) {
+Result<int64_t> read_start(const Parsed& given) {
   TRY_VOID(given.exactly_one({"topic", "include"}));
   if (given.has("partition") && !given.has("topic"))
     return given.usage("The topic is required when partition is specified.");
@@ -54,7 +32,7 @@ Result<int64_t> read_start(const FlagValues& given) {
       text));
 }
 
-Result<ConfigMap> console_consumer_properties(const FlagValues& given, Environment& environment) {
+Result<ConfigMap> console_consumer_properties(const Parsed& given, Environment& environment) {
   TRY(ConfigMap properties, console_properties(given, "consumer.config", environment));
   if (!properties.contains("group.id")) {
     // Nobody will come back to this group.
@@ -75,20 +53,21 @@ Result<ConfigMap> console_consumer_properties(const FlagValues& given, Environme
   return properties;
 }
 
-Result<void> consume_to_console(const FlagValues& given, Environment& environment) {
+Result<void> consume_to_console(const Parsed& given, Environment& environment) {
   TRY(const int64_t start, read_start(given));
   TRY(const int32_t partition, given.number("partition", 0));
   TRY(const ConfigMap properties, console_consumer_properties(given, environment));
   TRY(Printing printing, read_printing(given, environment));
   if (given.has("skip-message-on-error")) {
     printing.pass_over = [&](const Error& error) {
-      log_line(environment, "ERROR", "Error processing message, skipping this message: \n" + describe(error));
+      log_line(environment, "ERROR",
+               "Error processing message, skipping this message: \n" + describe(error, environment));
     };
   }
   TRY(ConsumerSettings settings, read_consumer_settings(properties));
   Consumer consumer(std::move(settings), surroundings_of(environment));
   if (!given.has("partition")) {
-    if (consumer.settings().protocol == GroupProtocol::classic && !has_own_name()) {
+    if (consumer.settings().protocol == GroupProtocol::classic && !environment.reporter->is_native()) {
       environment.err << "The consumer rebalance protocol (KIP-848) is production-ready! Set group.protocol=consumer "
                          "to try it out. See https://kafka.apache.org/documentation/#consumer_rebalance_protocol\n";
     }
@@ -103,10 +82,44 @@ Result<void> consume_to_console(const FlagValues& given, Environment& environmen
 
 }  // namespace
 
-int run_console_consumer(std::span<const std::string> arguments, Environment& environment) {
-  return run_tool(console_consumer_line(), arguments, environment, consume_to_console);
+int run_console_consumer(Parsed& parsed, Environment& environment) {
+  return run_tool(parsed, environment, consume_to_console);
 }
 
-Manual console_consumer_manual() { return console_consumer_line().manual(); }
+ToolSpec console_consumer_spec() {
+  return {
+      .program = "kafka-console-consumer",
+      .purpose = "Prints the records of topics.",
+      .dialect = Dialect::joptsimple,
+      .commands =
+          {{.options = with_printing_flags({
+                {.name = "--include",
+                 .value = "pattern",
+                 .help = "Reads all topics that match this regular expression, instead of --topic."},
+                {.name = "--from-beginning",
+                 .help =
+                     "Starts at the earliest offset if the group has no committed offset. Default: the latest offset."},
+                {.name = "--partition",
+                 .value = "number",
+                 .help = "Reads only this partition, without joining a group."},
+                {.name = "--offset",
+                 .value = "offset",
+                 .help = "The start offset in --partition: a number, earliest or latest. Default: latest."},
+                {.name = "--isolation-level",
+                 .value = "read_uncommitted|read_committed",
+                 .help =
+                     "read_committed omits the records of open and aborted transactions. Default: read_uncommitted."},
+                {.name = "--skip-message-on-error",
+                 .help = "Skips a record that cannot be formatted, instead of stopping."},
+                {.name = "--consumer.config", .value = "file", .help = "Deprecated: use --command-config."},
+            })}},
+      // A consumer also commits offsets without --group, if a property sets group.id.
+      .native = {.plain_argument = {"TOPIC", "--topic", PlainArgument::single, without("--include")},
+                 .examples = {
+                     {"Print the first record of a topic",
+                      "castellan console-consumer --topic orders --from-beginning --max-messages 1"},
+                     {"Read in a group, which remembers its position",
+                      "castellan console-consumer --topic orders --group billing --from-beginning --max-messages 1"}}}};
+}
 
 }  // namespace castellan::cli::records

@@ -19,74 +19,99 @@ constexpr std::string_view line_reader_class = "org.apache.kafka.tools.LineMessa
 
 // Options that stand for a property. The option wins over the property, and that over the tool's own default.
 struct Shorthand {
-  FlagName flag;
-  std::string_view value;
+  Option option;
   const char* key;
   std::string_view otherwise;
-  std::string_view help;
 };
 constexpr Shorthand shorthands[] = {
-    {"timeout", "ms", "linger.ms", "1000", "How long a batch waits for more records (linger.ms). Default: 1000."},
-    {"request-required-acks", "all|-1|0|1", "acks", "-1",
-     "The required acknowledgements (acks). Default: -1, all in-sync replicas."},
-    {"request-timeout-ms", "ms", "request.timeout.ms", "1500", "The timeout of a request. Default: 1500."},
-    {"message-send-max-retries", "count", "retries", "3",
-     "The maximum number of retries of a batch (retries). Default: 3."},
-    {"retry-backoff-ms", "ms", "retry.backoff.ms", "100", "The delay before the first retry. Default: 100."},
-    {"socket-buffer-size", "bytes", "send.buffer.bytes", "102400",
-     "The size of the socket's send buffer. Default: 102400."},
-    {"max-memory-bytes", "bytes", "buffer.memory", "33554432",
-     "The memory for unsent records (buffer.memory). Default: 33554432."},
-    {"batch-size", "bytes", "batch.size", "16384", "The size at which a batch is full. Default: 16384."},
-    {"max-partition-memory-bytes", "bytes", "batch.size", "16384", "Deprecated: use --batch-size."},
-    {"metadata-expiry-ms", "ms", "metadata.max.age.ms", "300000",
-     "The interval between metadata refreshes. Default: 300000."},
-    {"max-block-ms", "ms", "max.block.ms", "60000", "How long to wait for metadata or buffer memory. Default: 60000."},
+    {{.name = "--timeout",
+      .value = "ms",
+      .help = "How long a batch waits for more records (linger.ms). Default: 1000."},
+     "linger.ms",
+     "1000"},
+    {{.name = "--request-required-acks",
+      .value = "all|-1|0|1",
+      .help = "The required acknowledgements (acks). Default: -1, all in-sync replicas."},
+     "acks",
+     "-1"},
+    {{.name = "--request-timeout-ms", .value = "ms", .help = "The timeout of a request. Default: 1500."},
+     "request.timeout.ms",
+     "1500"},
+    {{.name = "--message-send-max-retries",
+      .value = "count",
+      .help = "The maximum number of retries of a batch (retries). Default: 3."},
+     "retries",
+     "3"},
+    {{.name = "--retry-backoff-ms", .value = "ms", .help = "The delay before the first retry. Default: 100."},
+     "retry.backoff.ms",
+     "100"},
+    {{.name = "--socket-buffer-size",
+      .value = "bytes",
+      .help = "The size of the socket's send buffer. Default: 102400."},
+     "send.buffer.bytes",
+     "102400"},
+    {{.name = "--max-memory-bytes",
+      .value = "bytes",
+      .help = "The memory for unsent records (buffer.memory). Default: 33554432."},
+     "buffer.memory",
+     "33554432"},
+    {{.name = "--batch-size", .value = "bytes", .help = "The size at which a batch is full. Default: 16384."},
+     "batch.size",
+     "16384"},
+    {{.name = "--max-partition-memory-bytes", .value = "bytes", .help = "Deprecated: use --batch-size."},
+     "batch.size",
+     "16384"},
+    {{.name = "--metadata-expiry-ms",
+      .value = "ms",
+      .help = "The interval between metadata refreshes. Default: 300000."},
+     "metadata.max.age.ms",
+     "300000"},
+    {{.name = "--max-block-ms",
+      .value = "ms",
+      .help = "How long to wait for metadata or buffer memory. Default: 60000."},
+     "max.block.ms",
+     "60000"},
 };
 
-std::vector<Flag> console_producer_flags() {
-  std::vector<Flag> flags{
-      {.name = "bootstrap-server", .value = "host:port,...", .help = "REQUIRED: The addresses of one or more brokers."},
-      {.name = "topic", .value = "topic", .required = true, .help = "The topic to write to."},
-      {.name = "command-config", .value = "file", .help = "A file with Java producer properties."},
-      {.name = "command-property",
+std::vector<Option> console_producer_flags() {
+  std::vector<Option> flags{
+      {.name = "--bootstrap-server",
+       .value = "host:port,...",
+       .help = "REQUIRED: The addresses of one or more brokers."},
+      {.name = "--topic", .value = "topic", .required = true, .help = "The topic to write to."},
+      {.name = "--command-config", .value = "file", .help = "A file with Java producer properties."},
+      {.name = "--command-property",
        .value = "key=value",
        .repeated = true,
        .help = "A producer property. Overrides --command-config."},
-      {.name = "reader-config", .value = "file", .help = "A file with line reader properties."},
-      {.name = "reader-property",
+      {.name = "--reader-config", .value = "file", .help = "A file with line reader properties."},
+      {.name = "--reader-property",
        .value = "key=value",
        .repeated = true,
        .help = "A line reader property. With parse.headers=true and parse.key=true, a line is h1:v1,h2:v2 TAB key TAB "
                "value. Other properties: key.separator, headers.delimiter, headers.separator, headers.key.separator, "
                "null.marker, ignore.error."},
-      {.name = "line-reader",
+      {.name = "--line-reader",
        .value = "class",
        .help = "The line reader class. Only org.apache.kafka.tools.LineMessageReader is supported."},
-      {.name = "sync", .help = "Waits for the acknowledgement of each record. Exits with code 1 at the first failure."},
-      {.name = "compression-codec",
+      {.name = "--sync",
+       .help = "Waits for the acknowledgement of each record. Exits with code 1 at the first failure."},
+      {.name = "--compression-codec",
        .value = "none|gzip|snappy|lz4|zstd",
        .value_optional = true,
        .help = "The compression codec. The option without a value selects gzip."},
-      {.name = "producer.config", .value = "file", .help = "Deprecated: use --command-config."},
-      {.name = "producer-property",
+      {.name = "--producer.config", .value = "file", .help = "Deprecated: use --command-config."},
+      {.name = "--producer-property",
        .value = "key=value",
        .repeated = true,
        .help = "Deprecated: use --command-property."},
-      {.name = "property", .value = "key=value", .repeated = true, .help = "Deprecated: use --reader-property."},
+      {.name = "--property", .value = "key=value", .repeated = true, .help = "Deprecated: use --reader-property."},
   };
-  for (const Shorthand& shorthand : shorthands)
-    flags.push_back({.name = shorthand.flag, .value = shorthand.value, .help = shorthand.help});
+  for (const Shorthand& shorthand : shorthands) flags.push_back(shorthand.option);
   return flags;
 }
 
-const FlagLine& console_producer_line() {
-  static const FlagLine line{"kafka-console-producer", "Writes each line of standard input to a topic.",
-                             console_producer_flags()};
-  return line;
-}
-
-Result<void> check_producer_options(const FlagValues& given, Environment& environment) {
+Result<void> check_producer_options(const Parsed& given, Environment& environment) {
   TRY_VOID(not_together(given, "command-config", "producer.config"));
   TRY_VOID(not_together(given, "command-property", "producer-property"));
   TRY_VOID(not_together(given, "reader-property", "property"));
@@ -100,21 +125,21 @@ Result<void> check_producer_options(const FlagValues& given, Environment& enviro
   }
   TRY_VOID(check_addresses(given, "bootstrap-server"));
   if (given.value("line-reader", line_reader_class) == line_reader_class) return {};
-  return mistake("--line-reader {}: this tool runs no Java classes; it has {}", given.value("line-reader"),
+  return mistake("line-reader {}: this tool runs no Java classes; it has {}", given.value("line-reader"),
                  line_reader_class);
 }
 
-Result<ProducerSettings> console_producer_settings(const FlagValues& given) {
+Result<ProducerSettings> console_producer_settings(const Parsed& given) {
   TRY(ConfigMap properties, properties_of_file(given, {"command-config", "producer.config"}));
   add_pairs(properties, given, {"command-property", "producer-property"});
   properties["bootstrap.servers"] = given.value("bootstrap-server");
   properties["compression.type"] = given.has("compression-codec") ? given.value("compression-codec", "gzip") : "none";
   properties["client.id"] = text_of(properties, "client.id", "console-producer");
   for (const Shorthand& shorthand : shorthands) {
-    if (shorthand.flag != "request-required-acks") {
-      TRY_VOID(given.long_number(shorthand.flag, 0));
+    if (shorthand.option.name != "--request-required-acks") {
+      TRY_VOID(given.long_number(shorthand.option, 0));
     }
-    properties[shorthand.key] = given.value(shorthand.flag, text_of(properties, shorthand.key, shorthand.otherwise));
+    properties[shorthand.key] = given.value(shorthand.option, text_of(properties, shorthand.key, shorthand.otherwise));
   }
   TRY_VOID(refuse_transactions(properties));
   return read_producer_settings(properties);
@@ -145,7 +170,8 @@ class ConsoleProducer {
     while (!lines.ended()) {
       const bool was_healthy = producer_.health().has_value();
       producer_.wait(MonotonicTime::never(), STDIN_FILENO);
-      if (was_healthy && !producer_.health()) log_line(environment_, "ERROR", describe(producer_.health().error()));
+      if (was_healthy && !producer_.health())
+        log_line(environment_, "ERROR", describe(producer_.health().error(), environment_));
       if (interrupted()) return {};
       TRY_VOID(lines.read());
       OutgoingRecord record{.timestamp = wall_now()};
@@ -179,13 +205,13 @@ class ConsoleProducer {
       outcome_ = unexpected(error);
       return;
     }
-    note_failure();
+    environment_.reporter->note_failure();
     const auto size = [](std::optional<BytesView> bytes) {
       return bytes ? fmt::format("{} bytes", bytes->size()) : "null";
     };
     log_line(environment_, "ERROR",
              fmt::format("Error when sending message to topic {} with key: {}, value: {} with error:\n{}", topic_,
-                         size(key), size(value), describe(error)));
+                         size(key), size(value), describe(error, environment_)));
   }
 
   Environment& environment_;
@@ -198,7 +224,7 @@ class ConsoleProducer {
   Producer producer_;
 };
 
-Result<void> produce_lines(const FlagValues& given, Environment& environment) {
+Result<void> produce_lines(const Parsed& given, Environment& environment) {
   TRY_VOID(check_producer_options(given, environment));
   TRY(ConfigMap reading, properties_of_file(given, {"reader-config"}));
   reading["topic"] = given.value("topic");
@@ -210,10 +236,22 @@ Result<void> produce_lines(const FlagValues& given, Environment& environment) {
 
 }  // namespace
 
-int run_console_producer(std::span<const std::string> arguments, Environment& environment) {
-  return run_tool(console_producer_line(), arguments, environment, produce_lines);
+int run_console_producer(Parsed& parsed, Environment& environment) {
+  return run_tool(parsed, environment, produce_lines);
 }
 
-Manual console_producer_manual() { return console_producer_line().manual(); }
+ToolSpec console_producer_spec() {
+  return {
+      .program = "kafka-console-producer",
+      .purpose = "Writes each line of standard input to a topic.",
+      .dialect = Dialect::joptsimple,
+      .commands = {{.options = console_producer_flags()}},
+      .native = {
+          .plain_argument = {"TOPIC", "--topic"},
+          .examples = {{"Write one record", "echo hello | castellan console-producer --topic orders"},
+                       {"Write a record with a key",
+                        "echo alice:book | castellan console-producer --topic orders --reader-property parse.key=true "
+                        "--reader-property key.separator=:"}}}};
+}
 
 }  // namespace castellan::cli::records

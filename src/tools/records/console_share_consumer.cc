@@ -11,20 +11,7 @@ namespace castellan::cli::records {
 
 namespace {
 
-const FlagLine& console_share_consumer_line() {
-  static const FlagLine line{
-      "kafka-console-share-consumer", "Reads records as a member of a share group, prints them and accepts them.",
-      with_printing_flags({
-          {.name = "release", .help = "Releases each record, so that it is delivered again."},
-          {.name = "reject", .help = "Rejects each record, so that it is not delivered again."},
-          {.name = "reject-message-on-error",
-           .help = "Rejects a record that cannot be formatted, instead of stopping."},
-          {.name = "consumer-config", .value = "file", .help = "Deprecated: use --command-config."},
-      })};
-  return line;
-}
-
-Result<void> share_to_console(const FlagValues& given, Environment& environment) {
+Result<void> share_to_console(const Parsed& given, Environment& environment) {
   if (!given.has("topic")) return given.usage("--topic is a required argument");
   if (given.count({"reject", "release"}) > 1)
     return given.usage("At most one of --reject and --release may be specified.");
@@ -40,7 +27,8 @@ Result<void> share_to_console(const FlagValues& given, Environment& environment)
                                                 : accept);
   if (given.has("reject-message-on-error")) {
     printing.pass_over = [&](const Error& error) {
-      log_line(environment, "ERROR", "Error processing message, rejecting this message: \n" + describe(error));
+      log_line(environment, "ERROR",
+               "Error processing message, rejecting this message: \n" + describe(error, environment));
       consumer.acknowledge_last(reject);
     };
   }
@@ -50,10 +38,25 @@ Result<void> share_to_console(const FlagValues& given, Environment& environment)
 
 }  // namespace
 
-int run_console_share_consumer(std::span<const std::string> arguments, Environment& environment) {
-  return run_tool(console_share_consumer_line(), arguments, environment, share_to_console);
+int run_console_share_consumer(Parsed& parsed, Environment& environment) {
+  return run_tool(parsed, environment, share_to_console);
 }
 
-Manual console_share_consumer_manual() { return console_share_consumer_line().manual(); }
+ToolSpec console_share_consumer_spec() {
+  return {
+      .program = "kafka-console-share-consumer",
+      .purpose = "Reads records as a member of a share group, prints them and accepts them.",
+      .dialect = Dialect::joptsimple,
+      .commands = {{.options = with_printing_flags({
+                        {.name = "--release", .help = "Releases each record, so that it is delivered again."},
+                        {.name = "--reject", .help = "Rejects each record, so that it is not delivered again."},
+                        {.name = "--reject-message-on-error",
+                         .help = "Rejects a record that cannot be formatted, instead of stopping."},
+                        {.name = "--consumer-config", .value = "file", .help = "Deprecated: use --command-config."},
+                    })}},
+      .native = {.plain_argument = {"TOPIC", "--topic"},
+                 .examples = {{"Wait for the next record, and read it in a share group",
+                               "castellan console-share-consumer --topic orders --group workers --max-messages 1"}}}};
+}
 
 }  // namespace castellan::cli::records

@@ -13,50 +13,7 @@ namespace castellan::cli::records {
 
 namespace {
 
-const FlagLine& consumer_perf_line() {
-  static const FlagLine line{
-      "kafka-consumer-perf-test",
-      "Measures how fast records can be read.",
-      {
-          {.name = "bootstrap-server",
-           .value = "host:port,...",
-           .required = true,
-           .help = "The addresses of one or more brokers."},
-          {.name = "topic", .value = "topic", .help = "The topic to read."},
-          {.name = "include",
-           .value = "pattern",
-           .help = "Reads all topics that match this regular expression, instead of --topic."},
-          {.name = "num-records", .value = "count", .help = "REQUIRED: The minimum number of records to read."},
-          {.name = "group", .value = "group", .help = "The id of the group to join. Default: a new group."},
-          {.name = "from-latest",
-           .help = "Starts at the latest offset if the group has no committed offset. Default: the earliest offset."},
-          {.name = "timeout",
-           .value = "ms",
-           .value_optional = true,
-           .help = "Exits if no record arrives for this long. Default: 10000."},
-          {.name = "fetch-size",
-           .value = "bytes",
-           .help = "The maximum bytes per partition in one fetch. Default: 1048576."},
-          {.name = "socket-buffer-size",
-           .value = "bytes",
-           .help = "The size of the socket's receive buffer. Default: 2097152."},
-          {.name = "command-config", .value = "file", .help = "A file with Java consumer properties."},
-          {.name = "command-property",
-           .value = "key=value",
-           .repeated = true,
-           .help = "A consumer property. Overrides --command-config."},
-          {.name = "show-detailed-stats", .help = "Prints statistics for each interval, instead of one summary."},
-          {.name = "reporting-interval", .value = "ms", .help = "The interval between statistics. Default: 5000."},
-          {.name = "date-format", .value = "pattern", .help = "The format of times. Default: yyyy-MM-dd HH:mm:ss:SSS."},
-          {.name = "hide-header", .help = "Omits the column names."},
-          {.name = "print-metrics", .help = "Prints the consumer's metrics at the end."},
-          {.name = "messages", .value = "count", .help = "Deprecated: use --num-records."},
-          {.name = "consumer.config", .value = "file", .help = "Deprecated: use --command-config."},
-      }};
-  return line;
-}
-
-Result<ConsumerSettings> perf_consumer_settings(const FlagValues& given, Environment& environment) {
+Result<ConsumerSettings> perf_consumer_settings(const Parsed& given, Environment& environment) {
   TRY(ConfigMap properties, properties_of_file(given, {"command-config", "consumer.config"}));
   add_pairs(properties, given, {"command-property"});
   TRY(const int32_t socket_buffer, given.number("socket-buffer-size", 2 << 20));
@@ -92,7 +49,7 @@ std::string reading_columns(const Reading& before, const Reading& now) {
 
 class ConsumerMeasure {
  public:
-  ConsumerMeasure(ConsumerSettings settings, const FlagValues& given, Environment& environment)
+  ConsumerMeasure(ConsumerSettings settings, const Parsed& given, Environment& environment)
       : given_(given), environment_(environment), consumer_(std::move(settings), surroundings_of(environment)) {
     const auto assigned = [this](const Partitions& partitions) {
       if (held_ == 0) now_.joining_ms += wall_now() - idle_since_;
@@ -137,7 +94,7 @@ class ConsumerMeasure {
     }
     clear_progress();
     if (now_.records < wanted && !interrupted()) {
-      note_failure();
+      environment_.reporter->note_failure();
       say(environment_, fmt::format("WARNING: Exiting before consuming the expected number of records: timeout ({} ms) "
                                     "exceeded. You can use the --timeout option to increase the timeout.",
                                     timeout));
@@ -178,7 +135,7 @@ class ConsumerMeasure {
     say(environment_, table.text());
   }
 
-  const FlagValues& given_;
+  const Parsed& given_;
   Environment& environment_;
   Consumer consumer_;
   Reading start_;
@@ -187,7 +144,7 @@ class ConsumerMeasure {
   int64_t idle_since_ = start_.time;
 };
 
-Result<void> measure_consuming(const FlagValues& given, Environment& environment) {
+Result<void> measure_consuming(const Parsed& given, Environment& environment) {
   TRY_VOID(given.exactly_one({"topic", "include"}));
   TRY_VOID(given.exactly_one({"messages", "num-records"}));
   TRY_VOID(given.exclude("consumer.config", {"command-config"}));
@@ -205,10 +162,63 @@ Result<void> measure_consuming(const FlagValues& given, Environment& environment
 
 }  // namespace
 
-int run_consumer_perf_test(std::span<const std::string> arguments, Environment& environment) {
-  return run_tool(consumer_perf_line(), arguments, environment, measure_consuming);
+int run_consumer_perf_test(Parsed& parsed, Environment& environment) {
+  return run_tool(parsed, environment, measure_consuming);
 }
 
-Manual consumer_perf_test_manual() { return consumer_perf_line().manual(); }
+ToolSpec consumer_perf_test_spec() {
+  return {
+      .program = "kafka-consumer-perf-test",
+      .purpose = "Measures how fast records can be read.",
+      .dialect = Dialect::joptsimple,
+      .commands =
+          {{.options =
+                {
+                    {.name = "--bootstrap-server",
+                     .value = "host:port,...",
+                     .required = true,
+                     .help = "The addresses of one or more brokers."},
+                    {.name = "--topic", .value = "topic", .help = "The topic to read."},
+                    {.name = "--include",
+                     .value = "pattern",
+                     .help = "Reads all topics that match this regular expression, instead of --topic."},
+                    {.name = "--num-records",
+                     .value = "count",
+                     .help = "REQUIRED: The minimum number of records to read."},
+                    {.name = "--group", .value = "group", .help = "The id of the group to join. Default: a new group."},
+                    {.name = "--from-latest",
+                     .help = "Starts at the latest offset if the group has no committed offset. Default: the earliest "
+                             "offset."},
+                    {.name = "--timeout",
+                     .value = "ms",
+                     .value_optional = true,
+                     .help = "Exits if no record arrives for this long. Default: 10000."},
+                    {.name = "--fetch-size",
+                     .value = "bytes",
+                     .help = "The maximum bytes per partition in one fetch. Default: 1048576."},
+                    {.name = "--socket-buffer-size",
+                     .value = "bytes",
+                     .help = "The size of the socket's receive buffer. Default: 2097152."},
+                    {.name = "--command-config", .value = "file", .help = "A file with Java consumer properties."},
+                    {.name = "--command-property",
+                     .value = "key=value",
+                     .repeated = true,
+                     .help = "A consumer property. Overrides --command-config."},
+                    {.name = "--show-detailed-stats",
+                     .help = "Prints statistics for each interval, instead of one summary."},
+                    {.name = "--reporting-interval",
+                     .value = "ms",
+                     .help = "The interval between statistics. Default: 5000."},
+                    {.name = "--date-format",
+                     .value = "pattern",
+                     .help = "The format of times. Default: yyyy-MM-dd HH:mm:ss:SSS."},
+                    {.name = "--hide-header", .help = "Omits the column names."},
+                    {.name = "--print-metrics", .help = "Prints the consumer's metrics at the end."},
+                    {.name = "--messages", .value = "count", .help = "Deprecated: use --num-records."},
+                    {.name = "--consumer.config", .value = "file", .help = "Deprecated: use --command-config."},
+                }}},
+      .native = {
+          .examples = {{"Read 1,000 records", "castellan consumer-perf-test --topic orders --num-records 1000"}}}};
+}
 
 }  // namespace castellan::cli::records

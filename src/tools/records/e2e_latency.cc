@@ -18,54 +18,11 @@ namespace {
 
 constexpr Milliseconds round_trip_max(60'000);
 
-const FlagLine& e2e_latency_line() {
-  static const FlagLine line{
-      "kafka-e2e-latency",
-      "Measures how long a record takes from a producer to a consumer.",
-      {
-          {.name = "bootstrap-server",
-           .value = "host:port,...",
-           .required = true,
-           .help = "The addresses of one or more brokers."},
-          {.name = "topic",
-           .value = "topic",
-           .required = true,
-           .help = "A topic without other producers. It is created if it does not exist."},
-          {.name = "num-records", .value = "count", .required = true, .help = "The number of records to send."},
-          {.name = "producer-acks",
-           .value = "1|all",
-           .required = true,
-           .help = "The required acknowledgements (acks)."},
-          {.name = "record-size", .value = "bytes", .required = true, .help = "The size of a value."},
-          {.name = "record-key-size",
-           .value = "bytes",
-           .value_optional = true,
-           .help = "The size of a key. Default: 0."},
-          {.name = "num-headers",
-           .value = "count",
-           .value_optional = true,
-           .help = "The number of headers in each record. Default: 0."},
-          {.name = "record-header-key-size",
-           .value = "bytes",
-           .value_optional = true,
-           .help = "The size of a header's key. Default: 0."},
-          {.name = "record-header-size",
-           .value = "bytes",
-           .value_optional = true,
-           .help = "The size of a header's value. -1 means null. Default: 0."},
-          {.name = "command-config",
-           .value = "file",
-           .value_optional = true,
-           .help = "A file with Java client properties for the producer and the consumer."},
-      }};
-  return line;
-}
-
 struct Probes {
   int32_t count, value_size, key_size, header_key_size, header_value_size, headers;
 };
 
-Result<Probes> read_probes(const FlagValues& given) {
+Result<Probes> read_probes(const Parsed& given) {
   if (given.value("producer-acks") != "1" && given.value("producer-acks") != "all") {
     return given.usage(
         "Invalid value for --producer-acks. Latency testing requires synchronous acknowledgement. Please use '1' or "
@@ -187,7 +144,7 @@ Result<void> send_probes(const Probes& probes, ProducerSettings settings, const 
   return consumer.commit();
 }
 
-Result<void> measure_round_trips(const FlagValues& given, Environment& environment) {
+Result<void> measure_round_trips(const Parsed& given, Environment& environment) {
   TRY(const Probes probes, read_probes(given));
   TRY(ConfigMap properties,
       given.value("command-config").empty() ? ConfigMap() : properties_of_file(given, {"command-config"}));
@@ -207,12 +164,11 @@ Result<void> measure_round_trips(const FlagValues& given, Environment& environme
 
 }  // namespace
 
-int run_e2e_latency(std::span<const std::string> arguments, Environment& environment) {
-  const auto is_option = [](const std::string& argument) { return argument.starts_with("--"); };
-  if (arguments.empty() || std::any_of(arguments.begin(), arguments.end(), is_option))
-    return run_tool(e2e_latency_line(), arguments, environment, measure_round_trips);
-  constexpr std::string_view in_order[] = {"--bootstrap-server", "--topic",       "--num-records",
-                                           "--producer-acks",    "--record-size", "--command-config"};
+int run_e2e_latency(Parsed& parsed, Environment& environment) {
+  const std::vector<std::string> arguments = std::exchange(parsed.positionals, {});
+  if (arguments.empty() || parsed.has("topic")) return run_tool(parsed, environment, measure_round_trips);
+  constexpr FlagName in_order[] = {"bootstrap-server", "topic",       "num-records",
+                                   "producer-acks",    "record-size", "command-config"};
   if (arguments.size() != 5 && arguments.size() != 6) {
     return end_with_exception(
         mistake("Invalid number of arguments. Expected 5 or 6 positional arguments, but got {}. Usage: "
@@ -222,12 +178,62 @@ int run_e2e_latency(std::span<const std::string> arguments, Environment& environ
   }
   say(environment, fmt::format("WARNING: Positional argument usage is deprecated and will be removed in Apache Kafka "
                                "5.0. Please use named arguments instead: {}",
-                               fmt::join(in_order, ", ")));
-  std::vector<std::string> named(arguments.size());
-  for (size_t i = 0; i < arguments.size(); ++i) named[i] = fmt::format("{}={}", in_order[i], arguments[i]);
-  return run_tool(e2e_latency_line(), named, environment, measure_round_trips);
+                               fmt::format("--{}", fmt::join(in_order, ", --"))));
+  for (size_t i = 0; i < arguments.size(); ++i) parsed.given[in_order[i]] = {arguments[i]};
+  return run_tool(parsed, environment, measure_round_trips);
 }
 
-Manual e2e_latency_manual() { return e2e_latency_line().manual(); }
+ToolSpec e2e_latency_spec() {
+  return {.program = "kafka-e2e-latency",
+          .purpose = "Measures how long a record takes from a producer to a consumer.",
+          .dialect = Dialect::joptsimple,
+          .commands =
+              {{.options =
+                    {
+                        {.name = "--bootstrap-server",
+                         .value = "host:port,...",
+                         .required = true,
+                         .help = "The addresses of one or more brokers."},
+                        {.name = "--topic",
+                         .value = "topic",
+                         .required = true,
+                         .help = "A topic without other producers. It is created if it does not exist."},
+                        {.name = "--num-records",
+                         .value = "count",
+                         .required = true,
+                         .help = "The number of records to send."},
+                        {.name = "--producer-acks",
+                         .value = "1|all",
+                         .required = true,
+                         .help = "The required acknowledgements (acks)."},
+                        {.name = "--record-size", .value = "bytes", .required = true, .help = "The size of a value."},
+                        {.name = "--record-key-size",
+                         .value = "bytes",
+                         .value_optional = true,
+                         .help = "The size of a key. Default: 0."},
+                        {.name = "--num-headers",
+                         .value = "count",
+                         .value_optional = true,
+                         .help = "The number of headers in each record. Default: 0."},
+                        {.name = "--record-header-key-size",
+                         .value = "bytes",
+                         .value_optional = true,
+                         .help = "The size of a header's key. Default: 0."},
+                        {.name = "--record-header-size",
+                         .value = "bytes",
+                         .value_optional = true,
+                         .help = "The size of a header's value. -1 means null. Default: 0."},
+                        {.name = "--command-config",
+                         .value = "file",
+                         .value_optional = true,
+                         .help = "A file with Java client properties for the producer and the consumer."},
+                    },
+                .words = Command::Words::instead_of_options}},
+          .native = {
+              .takes_address = without("POSITIONAL"),
+              .examples = {
+                  {"Measure the latency of 100 records",
+                   "castellan e2e-latency --topic latency --num-records 100 --producer-acks all --record-size 100"}}}};
+}
 
 }  // namespace castellan::cli::records

@@ -11,14 +11,14 @@
 
 namespace castellan::cli::records {
 
-Result<ConfigMap> properties_of_file(const FlagValues& given, FlagNames flags) {
+Result<ConfigMap> properties_of_file(const Parsed& given, FlagNames flags) {
   for (const FlagName flag : flags) {
     if (given.has(flag)) return read_properties_file(given.value(flag));
   }
   return ConfigMap();
 }
 
-void add_pairs(ConfigMap& properties, const FlagValues& given, FlagNames flags) {
+void add_pairs(ConfigMap& properties, const Parsed& given, FlagNames flags) {
   for (const FlagName flag : flags) {
     for (const std::string& pair : given.values(flag)) {
       const size_t equals = pair.find('=');
@@ -27,16 +27,16 @@ void add_pairs(ConfigMap& properties, const FlagValues& given, FlagNames flags) 
   }
 }
 
-Result<ConfigMap> properties_of_file(const Parsed& parsed, OptionName old_name, Environment& environment) {
+Result<ConfigMap> properties_of_file(const Parsed& parsed, FlagName old_name, Environment& environment) {
   if (parsed.has(old_name)) {
-    if (parsed.has("--command-config"))
-      return mistake("Options {} and --command-config are mutually exclusive.", old_name);
+    if (parsed.has("command-config"))
+      return mistake("Options --{} and --command-config are mutually exclusive.", old_name);
     say(environment,
         fmt::format(
-            "Option {} has been deprecated and will be removed in a future version. Use --command-config instead.",
+            "Option --{} has been deprecated and will be removed in a future version. Use --command-config instead.",
             old_name));
   }
-  const auto path = parsed.value(parsed.has(old_name) ? old_name : OptionName("--command-config"));
+  const auto path = parsed.find(parsed.has(old_name) ? old_name : FlagName("command-config"));
   return path ? read_properties_file(*path) : ConfigMap();
 }
 
@@ -49,19 +49,19 @@ std::string text_of(const ConfigMap& properties, std::string_view key, std::stri
   return found == properties.end() ? std::string(otherwise) : found->second;
 }
 
-Result<void> not_together(const FlagValues& given, FlagName one, FlagName other) {
+Result<void> not_together(const Parsed& given, FlagName one, FlagName other) {
   if (given.count({one, other}) < 2) return {};
   return given.usage(fmt::format("Options --{} and --{} cannot be specified together.", one, other));
 }
 
-void warn_if_deprecated(const FlagValues& given, std::string_view opening, FlagName old_name, FlagName name,
+void warn_if_deprecated(const Parsed& given, std::string_view opening, FlagName old_name, FlagName name,
                         Environment& environment) {
   if (!given.has(old_name)) return;
   say(environment, fmt::format("{} --{} is deprecated and will be removed in a future version. Use --{} instead.",
                                opening, old_name, name));
 }
 
-Result<void> check_addresses(const FlagValues& given, FlagName flag) {
+Result<void> check_addresses(const Parsed& given, FlagName flag) {
   const ConfigMap one{{std::string(flag), given.value(flag)}};
   const auto addresses = PropertyReader(one).list(flag);
   if (addresses.empty()) return given.usage("Error while validating the bootstrap address\n");
@@ -78,7 +78,7 @@ Result<void> refuse_transactions(const ConfigMap& properties) {
   return {};
 }
 
-Result<void> subscribe(Subscriber& consumer, const FlagValues& given) {
+Result<void> subscribe(Subscriber& consumer, const Parsed& given) {
   if (given.has("topic")) {
     if (trimmed(given.value("topic")).empty())
       return mistake("Topic collection to subscribe to cannot contain null or empty topic");
@@ -89,10 +89,6 @@ Result<void> subscribe(Subscriber& consumer, const FlagValues& given) {
   TRY(const admin::TopicFilter pattern, admin::TopicFilter::compile(given.value("include")));
   consumer.subscribe_matching([pattern](const std::string& topic) { return pattern.matches(topic); });
   return {};
-}
-
-std::unexpected<Error> usage_error(const CommandLine& line, std::string_view text) {
-  return mistake("{}", trimmed(line.error_text(text), "\n"));
 }
 
 }  // namespace castellan::cli::records

@@ -6,7 +6,6 @@
 #include <csignal>
 
 #include "common/base/control_characters.h"
-#include "tools/own_name.h"
 #include "tools/records/output.h"
 #include "tools/terminal.h"
 
@@ -24,7 +23,7 @@ void set_alarm(int64_t every_ms) {
 
 }  // namespace
 
-Output::Output(client::records::Subscriber& consumer) : consumer_(consumer) {
+Output::Output(client::records::Subscriber& consumer, bool escapes) : consumer_(consumer), escapes_(escapes) {
   struct sigaction action{};
   action.sa_handler = [](int) {};
   ::sigaction(SIGALRM, &action, nullptr);
@@ -32,7 +31,7 @@ Output::Output(client::records::Subscriber& consumer) : consumer_(consumer) {
 
 bool Output::flush() {
   constexpr int turns_after_interruption = 10;
-  if (escapes_output()) text_ = escape_control_characters(text_, "\n\t");
+  if (escapes_) text_ = escape_control_characters(text_, "\n\t");
   std::string_view rest = text_;
   for (int turns = 0; !rest.empty() && turns < turns_after_interruption; turns += interrupted() ? 1 : 0) {
     set_alarm(write_timeout_ms);

@@ -13,7 +13,7 @@ namespace castellan::cli::records {
 
 class Output {
  public:
-  explicit Output(client::records::Subscriber& consumer);
+  Output(client::records::Subscriber& consumer, bool escapes);
 
   std::string& text() { return text_; }
   bool full() const { return text_.size() >= (64 << 10); }
@@ -22,6 +22,7 @@ class Output {
 
  private:
   client::records::Subscriber& consumer_;
+  const bool escapes_;
   std::string text_;
 };
 

@@ -31,20 +31,20 @@ std::string absolute_path(const std::string& path) {
 }  // namespace
 
 Payloads::Payloads(const Parsed& parsed)
-    : state_(parsed.number("--random-seed", 0)),
+    : state_(parsed.integer("random-seed", 0)),
       letters_(state_),
-      size_(parsed.number("--record-size", 0)),
-      key_range_(static_cast<uint32_t>(parsed.number("--record-key-range", 0))),
-      random_keys_(parsed.value("--key-distribution") == "random"),
+      size_(parsed.integer("record-size", 0)),
+      key_range_(static_cast<uint32_t>(parsed.integer("record-key-range", 0))),
+      random_keys_(parsed.find("key-distribution") == "random"),
       value_(size_ + sizeof(uint64_t), 'A') {}
 
 Result<Payloads> Payloads::make(const Parsed& parsed, Environment& environment) {
   Payloads payloads(parsed);
-  const auto path = parsed.value("--payload-file");
+  const auto path = parsed.find("payload-file");
   if (!path) return payloads;
   say(environment, "Reading payloads from: " + absolute_path(*path));
   TRY(const std::string text, read_text_file(*path));
-  TRY(const Separator delimiter, Separator::compile(parsed.value("--payload-delimiter").value_or("\n")));
+  TRY(const Separator delimiter, Separator::compile(parsed.find("payload-delimiter").value_or("\n")));
   std::vector<std::string_view> pieces;
   delimiter.cut(text, pieces);
   for (size_t i = 0; i < pieces.size(); ++i) {

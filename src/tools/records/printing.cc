@@ -14,14 +14,17 @@ namespace {
 class Printer {
  public:
   Printer(Subscriber& consumer, const Printing& printing, Environment& environment)
-      : consumer_(consumer), printing_(printing), environment_(environment), output_(consumer) {}
+      : consumer_(consumer),
+        printing_(printing),
+        environment_(environment),
+        output_(consumer, environment.reporter->escapes_output()) {}
 
   Result<void> run() {
     const Result<void> read = print_all();
     if (!read) {
-      note_failure();
+      environment_.reporter->note_failure();
       log_line(environment_, "ERROR",
-               "Error processing message, terminating consumer process: \n" + describe(read.error()));
+               "Error processing message, terminating consumer process: \n" + describe(read.error(), environment_));
     }
     consumer_.close(std::chrono::seconds(30));
     environment_.err << fmt::format("Processed a total of {} messages\n", count_);
@@ -42,7 +45,7 @@ class Printer {
       const Result<void> read = format_some();
       if (!output_.flush()) {
         environment_.err << "Unable to write to standard out, closing consumer.\n";
-        if (output_is_wanted()) note_failure();
+        if (output_is_wanted()) environment_.reporter->note_failure();
         return {};
       }
       consumer_.mark_processed();
@@ -50,7 +53,7 @@ class Printer {
       if (count_ > before) {
         deadline = monotonic_now() + printing_.timeout;
       } else if (monotonic_now() >= deadline) {
-        if (has_own_name()) return {};  // the user has asked for this end
+        if (environment_.reporter->is_native()) return {};  // the user has asked for this end
         return mistake("{}", client::exception_class(ErrorCode::REQUEST_TIMED_OUT));
       }
       if (into_file && progress.due()) progress.show(fmt::format("{} records", count_));
@@ -85,51 +88,53 @@ class Printer {
 
 }  // namespace
 
-std::vector<Flag> with_printing_flags(std::vector<Flag> own) {
+std::vector<Option> with_printing_flags(std::vector<Option> own) {
   own.insert(
       own.begin(),
       {
-          {.name = "bootstrap-server",
+          {.name = "--bootstrap-server",
            .value = "host:port,...",
            .help = "REQUIRED: The addresses of one or more brokers."},
-          {.name = "topic", .value = "topic", .help = "The topic to read."},
-          {.name = "group", .value = "group", .help = "The id of the group to join."},
-          {.name = "max-messages", .value = "count", .help = "Exits after this many records."},
-          {.name = "timeout-ms", .value = "ms", .help = "Exits if no record arrives for this long."},
-          {.name = "command-config", .value = "file", .help = "A file with Java consumer properties."},
-          {.name = "command-property",
+          {.name = "--topic", .value = "topic", .help = "The topic to read."},
+          {.name = "--group", .value = "group", .help = "The id of the group to join."},
+          {.name = "--max-messages", .value = "count", .help = "Exits after this many records."},
+          {.name = "--timeout-ms", .value = "ms", .help = "Exits if no record arrives for this long."},
+          {.name = "--command-config", .value = "file", .help = "A file with Java consumer properties."},
+          {.name = "--command-property",
            .value = "key=value",
            .repeated = true,
            .help = "A consumer property. Overrides --command-config."},
-          {.name = "formatter",
+          {.name = "--formatter",
            .value = "class",
            .help =
                "A formatter class of Apache Kafka, such as org.apache.kafka.tools.consumer.OffsetsMessageFormatter."},
-          {.name = "formatter-config", .value = "file", .help = "A file with formatter properties."},
-          {.name = "formatter-property",
+          {.name = "--formatter-config", .value = "file", .help = "A file with formatter properties."},
+          {.name = "--formatter-property",
            .value = "key=value",
            .repeated = true,
            .help =
                "A formatter property. Booleans: print.timestamp, print.partition, print.offset, print.delivery, "
                "print.epoch, print.headers, print.key, print.value. Strings: key.separator, line.separator, "
                "headers.separator, null.literal. Classes: key.deserializer, value.deserializer, headers.deserializer."},
-          {.name = "key-deserializer",
+          {.name = "--key-deserializer",
            .value = "class",
            .help = "A deserializer class of Apache Kafka for keys, such as "
                    "org.apache.kafka.common.serialization.LongDeserializer."},
-          {.name = "value-deserializer", .value = "class", .help = "A deserializer class of Apache Kafka for values."},
-          {.name = "enable-systest-events", .help = "Prints shutdown_complete before exiting."},
+          {.name = "--value-deserializer",
+           .value = "class",
+           .help = "A deserializer class of Apache Kafka for values."},
+          {.name = "--enable-systest-events", .help = "Prints shutdown_complete before exiting."},
       });
-  own.push_back({.name = "consumer-property",
+  own.push_back({.name = "--consumer-property",
                  .value = "key=value",
                  .repeated = true,
                  .help = "Deprecated: use --command-property."});
   own.push_back(
-      {.name = "property", .value = "key=value", .repeated = true, .help = "Deprecated: use --formatter-property."});
+      {.name = "--property", .value = "key=value", .repeated = true, .help = "Deprecated: use --formatter-property."});
   return own;
 }
 
-Result<ConfigMap> console_properties(const FlagValues& given, FlagName old_file_flag, Environment& environment) {
+Result<ConfigMap> console_properties(const Parsed& given, FlagName old_file_flag, Environment& environment) {
   TRY_VOID(given.require({"bootstrap-server"}));
   TRY_VOID(not_together(given, "consumer-property", "command-property"));
   TRY_VOID(not_together(given, old_file_flag, "command-config"));
@@ -151,7 +156,7 @@ Result<ConfigMap> console_properties(const FlagValues& given, FlagName old_file_
   return properties;
 }
 
-Result<Printing> read_printing(const FlagValues& given, Environment& environment) {
+Result<Printing> read_printing(const Parsed& given, Environment& environment) {
   Printing printing{.announce_end = given.has("enable-systest-events")};
   TRY(const int64_t timeout, given.long_number("timeout-ms", -1));
   printing.timeout = timeout < 0 ? Milliseconds::max() : Milliseconds(timeout);

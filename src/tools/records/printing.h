@@ -9,9 +9,9 @@
 
 namespace castellan::cli::records {
 
-std::vector<Flag> with_printing_flags(std::vector<Flag> own);
+std::vector<Option> with_printing_flags(std::vector<Option> own);
 // With bootstrap.servers, and group.id if it is given anywhere. `old_file_flag`: the deprecated --command-config.
-Result<ConfigMap> console_properties(const FlagValues& given, FlagName old_file_flag, Environment& environment);
+Result<ConfigMap> console_properties(const Parsed& given, FlagName old_file_flag, Environment& environment);
 
 struct Printing {
   std::unique_ptr<Formatter> formatter;
@@ -21,7 +21,7 @@ struct Printing {
   // What becomes of a record that the formatter cannot print; none: the tool ends, and the record stays unread.
   std::function<void(const Error&)> pass_over;
 };
-Result<Printing> read_printing(const FlagValues& given, Environment& environment);
+Result<Printing> read_printing(const Parsed& given, Environment& environment);
 
 // Closes the consumer too. As with Kafka's tools, only the formatter's errors are errors; the consumer's are logged.
 Result<void> print_records(Subscriber& consumer, const Printing& printing, Environment& environment);

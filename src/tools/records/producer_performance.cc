@@ -15,120 +15,45 @@ namespace castellan::cli::records {
 
 namespace {
 
-const CommandLine& producer_perf_line() {
-  using enum Option::Kind;
-  using enum Option::Type;
-  static constexpr Option options[] = {
-      {.name = "--bootstrap-server",
-       .kind = value,
-       .help = "The addresses of one or more brokers. Overrides bootstrap.servers."},
-      {.name = "--topic", .kind = value, .required = true, .help = "The topic to write to."},
-      {.name = "--num-records",
-       .kind = value,
-       .required = true,
-       .help = "The number of records to send.",
-       .type = int64},
-      {.name = "--record-size",
-       .kind = value,
-       .required = true,
-       .exclusive_group = 1,
-       .help = "Sends random values of this many bytes.",
-       .type = int32},
-      {.name = "--payload-file",
-       .kind = value,
-       .required = true,
-       .exclusive_group = 1,
-       .help = "Sends values chosen at random from this file."},
-      {.name = "--payload-monotonic",
-       .required = true,
-       .exclusive_group = 1,
-       .help = "Sends increasing numbers as values."},
-      {.name = "--payload-delimiter",
-       .kind = value,
-       .help = "The delimiter between payloads in the file, as a regular expression. Default: \\n."},
-      {.name = "--throughput",
-       .kind = value,
-       .required = true,
-       .help = "The maximum records per second. -1 means no limit.",
-       .type = fraction},
-      {.name = "--producer-props", .kind = several, .help = "Deprecated: use --command-property."},
-      {.name = "--command-property",
-       .kind = several,
-       .help = "Producer properties, each as KEY=VALUE. They override --command-config."},
-      {.name = "--producer.config", .kind = value, .help = "Deprecated: use --command-config."},
-      {.name = "--command-config", .kind = value, .help = "A file with Java producer properties."},
-      {.name = "--print-metrics", .help = "Prints the producer's metrics at the end."},
-      {.name = "--transactional-id",
-       .kind = value,
-       .help = "Sends the records in transactions with this transactional id."},
-      {.name = "--transaction-duration-ms",
-       .kind = value,
-       .help = "Sends the records in transactions of this duration. Default with --transactional-id: 3000.",
-       .type = int64},
-      {.name = "--warmup-records",
-       .kind = value,
-       .help = "Prints a second summary that excludes this many initial records.",
-       .type = int64},
-      {.name = "--reporting-interval",
-       .kind = value,
-       .help = "The interval between statistics, in milliseconds. Default: 5000.",
-       .type = int64},
-      {.name = "--record-key-range", .kind = value, .help = "The number of distinct keys.", .type = int32},
-      {.name = "--key-distribution",
-       .kind = value,
-       .help = "How keys are chosen: none, range (round-robin) or random. Default: none.",
-       .choices = "none|range|random"},
-      {.name = "--random-seed",
-       .kind = value,
-       .help = "The seed for random keys and values. Default: 0.",
-       .type = int64},
-  };
-  static const CommandLine line{"kafka-producer-perf-test",
-                                "Measures how fast records can be written to a topic.",
-                                {{.options = {std::begin(options), std::end(options)}}}};
-  return line;
-}
-
 std::string perf_objection(const Parsed& parsed) {
-  for (const OptionName option : OptionNames{"--num-records", "--record-size", "--transaction-duration-ms",
-                                             "--reporting-interval", "--record-key-range"}) {
-    if (parsed.number(option, 1) <= 0) return fmt::format("{} should be greater than zero.", option);
+  for (const FlagName option :
+       FlagNames{"num-records", "record-size", "transaction-duration-ms", "reporting-interval", "record-key-range"}) {
+    if (parsed.integer(option, 1) <= 0) return fmt::format("--{} should be greater than zero.", option);
   }
-  if (parsed.number("--warmup-records", 0) >= parsed.number("--num-records", 0)) {
+  if (parsed.integer("warmup-records", 0) >= parsed.integer("num-records", 0)) {
     return "The value for --warmup-records must be strictly fewer than the number of records in the test, "
            "--num-records.";
   }
-  const int pairs = int{parsed.has("--command-property")} + int{parsed.has("--producer-props")};
-  const int files = int{parsed.has("--command-config")} + int{parsed.has("--producer.config")};
-  if (pairs + files == 0 && !parsed.has("--bootstrap-server")) {
+  const int pairs = int{parsed.has("command-property")} + int{parsed.has("producer-props")};
+  const int files = int{parsed.has("command-config")} + int{parsed.has("producer.config")};
+  if (pairs + files == 0 && !parsed.has("bootstrap-server")) {
     return "At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or "
            "--command-config must be specified.";
   }
   if (pairs > 1) return "--command-property and --producer-props cannot be specified together.";
   if (files > 1) return "--command-config and --producer.config cannot be specified together.";
-  const bool keys = parsed.value("--key-distribution").value_or("none") != "none";
-  if (keys == parsed.has("--record-key-range")) return "";
+  const bool keys = parsed.find("key-distribution").value_or("none") != "none";
+  if (keys == parsed.has("record-key-range")) return "";
   return keys ? "--record-key-range is required when --key-distribution is 'range' or 'random'."
               : "--key-distribution must be 'range' or 'random' when --record-key-range is specified.";
 }
 
 Result<ProducerSettings> perf_producer_settings(const Parsed& parsed, Environment& environment) {
-  const bool old = parsed.has("--producer-props");
+  const bool old = parsed.has("producer-props");
   if (old)
     say(environment,
         "Option --producer-props has been deprecated and will be removed in a future version. Use --command-property "
         "instead.");
-  TRY(ConfigMap properties, properties_of_file(parsed, "--producer.config", environment));
-  for (const std::string& pair :
-       parsed.values(old ? OptionName("--producer-props") : OptionName("--command-property"))) {
+  TRY(ConfigMap properties, properties_of_file(parsed, "producer.config", environment));
+  for (const std::string& pair : parsed.values(old ? FlagName("producer-props") : FlagName("command-property"))) {
     const size_t equals = pair.find('=');
     if (equals == std::string::npos || equals + 1 == pair.size()) return mistake("Invalid property: {}", pair);
     properties[pair.substr(0, equals)] = pair.substr(equals + 1);
   }
   properties["client.id"] = text_of(properties, "client.id", "perf-producer-client");
-  if (const auto servers = parsed.value("--bootstrap-server")) properties["bootstrap.servers"] = *servers;
-  if (const auto id = parsed.value("--transactional-id")) properties["transactional.id"] = *id;
-  if (parsed.has("--transaction-duration-ms") && !properties.contains("transactional.id")) {
+  if (const auto servers = parsed.find("bootstrap-server")) properties["bootstrap.servers"] = *servers;
+  if (const auto id = parsed.find("transactional-id")) properties["transactional.id"] = *id;
+  if (parsed.has("transaction-duration-ms") && !properties.contains("transactional.id")) {
     properties["transactional.id"] = "performance-producer-" + random_uuid(environment.entropy).text();
   }
   return read_producer_settings(properties);
@@ -138,8 +63,8 @@ class ProducerFigures {
  public:
   ProducerFigures(const Parsed& parsed, Environment& environment)
       : environment_(environment),
-        warmup_(parsed.number("--warmup-records", 0)),
-        interval_(parsed.number("--reporting-interval", 5000)) {}
+        warmup_(parsed.integer("warmup-records", 0)),
+        interval_(parsed.integer("reporting-interval", 5000)) {}
 
   void start() {
     if (warmup_ > 0)
@@ -151,8 +76,8 @@ class ProducerFigures {
 
   void failed(const Error& error, int64_t records) {
     errors_ += records;
-    note_failure();
-    environment_.err << describe(error) + "\n";
+    environment_.reporter->note_failure();
+    environment_.err << describe(error, environment_) + "\n";
   }
 
   // A record's timestamp is when it was handed over. Those of one millisecond are counted at once.
@@ -224,23 +149,22 @@ class ProducerFigures {
 };
 
 Result<void> measure_producing(const Parsed& parsed, Environment& environment) {
-  if (const std::string objection = perf_objection(parsed); !objection.empty())
-    return usage_error(producer_perf_line(), objection);
+  if (const std::string objection = perf_objection(parsed); !objection.empty()) return parsed.usage(objection);
   TRY(Payloads payloads, Payloads::make(parsed, environment));
   TRY(ProducerSettings settings, perf_producer_settings(parsed, environment));
   const bool transactional = settings.transactional_id.has_value();
   ProducerFigures figures(parsed, environment);
-  Producer producer(std::move(settings), parsed.value("--topic").value_or(""), surroundings_of(environment),
+  Producer producer(std::move(settings), parsed.find("topic").value_or(""), surroundings_of(environment),
                     [&](int32_t, const OutgoingBatch& batch) { figures.take(batch); });
   if (transactional) {
     TRY_VOID(producer.init_transactions());
   }
   figures.start();
-  const Pace pace(std::strtod(parsed.value("--throughput").value_or("").c_str(), nullptr));
-  const int64_t transaction_length = parsed.number("--transaction-duration-ms", 3000);
+  const Pace pace(std::strtod(parsed.find("throughput").value_or("").c_str(), nullptr));
+  const int64_t transaction_length = parsed.integer("transaction-duration-ms", 3000);
   int64_t transaction_start = wall_now();
   OutgoingRecord record;
-  for (int64_t number = 0, count = parsed.number("--num-records", 0); number < count; ++number) {
+  for (int64_t number = 0, count = parsed.integer("num-records", 0); number < count; ++number) {
     pace.wait_for(number, producer);
     if (must_stop(environment)) break;
     payloads.fill(number, record);
@@ -257,16 +181,100 @@ Result<void> measure_producing(const Parsed& parsed, Environment& environment) {
   }
   producer.flush();
   figures.print_totals();
-  if (parsed.has("--print-metrics")) figures.print_metrics(producer);
+  if (parsed.has("print-metrics")) figures.print_metrics(producer);
   return {};
 }
 
 }  // namespace
 
-int run_producer_perf_test(std::span<const std::string> arguments, Environment& environment) {
-  return run_tool(producer_perf_line(), arguments, environment, measure_producing);
+int run_producer_perf_test(Parsed& parsed, Environment& environment) {
+  return run_tool(parsed, environment, measure_producing);
 }
 
-Manual producer_perf_test_manual() { return producer_perf_line().manual(); }
+ToolSpec producer_perf_test_spec() {
+  static constexpr Option options[] = {
+      {.name = "--bootstrap-server",
+       .value = "BOOTSTRAP_SERVER",
+       .help = "The addresses of one or more brokers. Overrides bootstrap.servers."},
+      {.name = "--topic", .value = "TOPIC", .required = true, .help = "The topic to write to."},
+      {.name = "--num-records",
+       .value = "NUM_RECORDS",
+       .type = Option::Type::int64,
+       .required = true,
+       .help = "The number of records to send."},
+      {.name = "--record-size",
+       .value = "RECORD_SIZE",
+       .type = Option::Type::int32,
+       .required = true,
+       .exclusive_group = 1,
+       .help = "Sends random values of this many bytes."},
+      {.name = "--payload-file",
+       .value = "PAYLOAD_FILE",
+       .required = true,
+       .exclusive_group = 1,
+       .help = "Sends values chosen at random from this file."},
+      {.name = "--payload-monotonic",
+       .required = true,
+       .exclusive_group = 1,
+       .help = "Sends increasing numbers as values."},
+      {.name = "--payload-delimiter",
+       .value = "PAYLOAD_DELIMITER",
+       .help = "The delimiter between payloads in the file, as a regular expression. Default: \\n."},
+      {.name = "--throughput",
+       .value = "THROUGHPUT",
+       .type = Option::Type::fraction,
+       .required = true,
+       .help = "The maximum records per second. -1 means no limit."},
+      {.name = "--producer-props",
+       .value = "PRODUCER_PROPS",
+       .several = true,
+       .help = "Deprecated: use --command-property."},
+      {.name = "--command-property",
+       .value = "COMMAND_PROPERTY",
+       .several = true,
+       .help = "Producer properties, each as KEY=VALUE. They override --command-config."},
+      {.name = "--producer.config", .value = "PRODUCER.CONFIG", .help = "Deprecated: use --command-config."},
+      {.name = "--command-config", .value = "COMMAND_CONFIG", .help = "A file with Java producer properties."},
+      {.name = "--print-metrics", .help = "Prints the producer's metrics at the end."},
+      {.name = "--transactional-id",
+       .value = "TRANSACTIONAL_ID",
+       .help = "Sends the records in transactions with this transactional id."},
+      {.name = "--transaction-duration-ms",
+       .value = "TRANSACTION_DURATION_MS",
+       .type = Option::Type::int64,
+       .help = "Sends the records in transactions of this duration. Default with --transactional-id: 3000."},
+      {.name = "--warmup-records",
+       .value = "WARMUP_RECORDS",
+       .type = Option::Type::int64,
+       .help = "Prints a second summary that excludes this many initial records."},
+      {.name = "--reporting-interval",
+       .value = "REPORTING_INTERVAL",
+       .type = Option::Type::int64,
+       .help = "The interval between statistics, in milliseconds. Default: 5000."},
+      {.name = "--record-key-range",
+       .value = "RECORD_KEY_RANGE",
+       .type = Option::Type::int32,
+       .help = "The number of distinct keys."},
+      {.name = "--key-distribution",
+       .value = "KEY_DISTRIBUTION",
+       .choices = "none|range|random",
+       .help = "How keys are chosen: none, range (round-robin) or random. Default: none."},
+      {.name = "--random-seed",
+       .value = "RANDOM_SEED",
+       .type = Option::Type::int64,
+       .help = "The seed for random keys and values. Default: 0."},
+  };
+  return {
+      .program = "kafka-producer-perf-test",
+      .purpose = "Measures how fast records can be written to a topic.",
+      .commands = {{.options = {std::begin(options), std::end(options)}}},
+      .script = {.shows_help_without_arguments = true},
+      // The address may be in the client file, and the option would override it.
+      .native = {
+          .takes_address = without("--command-config --producer.config"),
+          .examples = {
+              {"Send 1,000 records of 100 bytes without a rate limit",
+               "castellan producer-perf-test --topic orders --num-records 1000 --record-size 100 --throughput -1"}}}};
+}
 
 }  // namespace castellan::cli::records

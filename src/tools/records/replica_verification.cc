@@ -17,33 +17,6 @@ namespace {
 
 constexpr int32_t debugging_replica = -2;  // on the wire: followers respond too
 
-const FlagLine& replica_verification_line() {
-  static const FlagLine line{
-      "kafka-replica-verification",
-      "Continuously checks that the replicas of topics hold the same records.",
-      {
-          {.name = "broker-list",
-           .value = "host:port,...",
-           .required = true,
-           .help = "The addresses of one or more brokers."},
-          {.name = "topics-include",
-           .value = "pattern",
-           .help = "A regular expression that selects topics. Default: all topics."},
-          {.name = "time",
-           .value = "timestamp",
-           .help = "The start position: a timestamp, -2 for the earliest offset, or -1 for the latest. Default: -1."},
-          {.name = "report-interval-ms",
-           .value = "ms",
-           .help = "The interval between reports of the largest lag. Default: 30000."},
-          {.name = "fetch-size",
-           .value = "bytes",
-           .help = "The maximum bytes per partition in one fetch. Default: 1048576."},
-          {.name = "max-wait-ms", .value = "ms", .help = "How long a broker may wait for records. Default: 1000."},
-          {.name = "command-config", .value = "file", .help = "A file with Java client properties."},
-      }};
-  return line;
-}
-
 class Verifier {
  public:
   Verifier(ConsumerSettings settings, Environment& environment)
@@ -178,7 +151,7 @@ class Verifier {
   bool moved_ = false;
 };
 
-Result<void> verify_replicas(const FlagValues& given, Environment& environment) {
+Result<void> verify_replicas(const Parsed& given, Environment& environment) {
   TRY_VOID(check_addresses(given, "broker-list"));
   TRY(const int32_t fetch_size, given.number("fetch-size", 1 << 20));
   TRY(const int32_t wait, given.number("max-wait-ms", 1000));
@@ -201,10 +174,43 @@ Result<void> verify_replicas(const FlagValues& given, Environment& environment) 
 
 }  // namespace
 
-int run_replica_verification(std::span<const std::string> arguments, Environment& environment) {
-  return run_tool(replica_verification_line(), arguments, environment, verify_replicas);
+int run_replica_verification(Parsed& parsed, Environment& environment) {
+  return run_tool(parsed, environment, verify_replicas);
 }
 
-Manual replica_verification_manual() { return replica_verification_line().manual(); }
+ToolSpec replica_verification_spec() {
+  return {.program = "kafka-replica-verification",
+          .purpose = "Continuously checks that the replicas of topics hold the same records.",
+          .dialect = Dialect::joptsimple,
+          .commands =
+              {{.options =
+                    {
+                        {.name = "--broker-list",
+                         .value = "host:port,...",
+                         .required = true,
+                         .help = "The addresses of one or more brokers."},
+                        {.name = "--topics-include",
+                         .value = "pattern",
+                         .help = "A regular expression that selects topics. Default: all topics."},
+                        {.name = "--time",
+                         .value = "timestamp",
+                         .help = "The start position: a timestamp, -2 for the earliest offset, or -1 for the latest. "
+                                 "Default: -1."},
+                        {.name = "--report-interval-ms",
+                         .value = "ms",
+                         .help = "The interval between reports of the largest lag. Default: 30000."},
+                        {.name = "--fetch-size",
+                         .value = "bytes",
+                         .help = "The maximum bytes per partition in one fetch. Default: 1048576."},
+                        {.name = "--max-wait-ms",
+                         .value = "ms",
+                         .help = "How long a broker may wait for records. Default: 1000."},
+                        {.name = "--command-config", .value = "file", .help = "A file with Java client properties."},
+                    }}},
+          .native = {.changes_cluster = never,
+                     .address_option = "--broker-list",
+                     .examples = {{"Compare the replicas of a topic until Ctrl-C",
+                                   "castellan replica-verification --topics-include orders"}}}};
+}
 
 }  // namespace castellan::cli::records

@@ -19,24 +19,6 @@ namespace castellan::cli::records {
 
 namespace {
 
-const CommandLine& resend_line() {
-  using enum Option::Kind;
-  static const CommandLine line{
-      "castellan resend",
-      "Lists the records that a replica has truncated. With --topic and --partition, it produces them again with their "
-      "keys, headers and timestamps. Records of uncommitted transactions are omitted.",
-      {{.options = {{.name = "--bootstrap-server", .kind = value, .help = "The addresses of one or more brokers."},
-                    {.name = "--topic", .kind = value, .help = "The topic to produce to."},
-                    {.name = "--partition",
-                     .kind = value,
-                     .help = "The partition to produce to.",
-                     .type = Option::Type::int32},
-                    {.name = "--command-config", .kind = value, .help = "A file with Java producer properties."}},
-        .positional = "FILE",
-        .positional_help = "The .truncated files of one truncation, in the order of their names."}}};
-  return line;
-}
-
 // It reads the files twice, because the outcome of a transaction follows its records.
 class TruncatedRecords {
  public:
@@ -141,16 +123,16 @@ Result<void> list_truncated(TruncatedRecords& records, Environment& environment)
 }
 
 Result<void> produce_truncated(TruncatedRecords& records, const Parsed& parsed, Environment& environment) {
-  const int64_t partition = parsed.number("--partition", -1);
-  if (!parsed.has("--bootstrap-server") || !parsed.has("--topic") || partition < 0)
-    return usage_error(resend_line(), "to produce, give --bootstrap-server, --topic and a --partition from 0 on");
-  const auto path = parsed.value("--command-config");
+  const int64_t partition = parsed.integer("partition", -1);
+  if (!parsed.has("bootstrap-server") || !parsed.has("topic") || partition < 0)
+    return parsed.usage("to produce, give --bootstrap-server, --topic and a --partition from 0 on");
+  const auto path = parsed.find("command-config");
   TRY(ConfigMap properties, path ? read_properties_file(*path) : ConfigMap());
-  properties["bootstrap.servers"] = parsed.value("--bootstrap-server").value_or("");
+  properties["bootstrap.servers"] = parsed.find("bootstrap-server").value_or("");
   properties.erase("acks");  // an application's acks=0 would count a refused record as acknowledged
   TRY_VOID(refuse_transactions(properties));
   TRY(ProducerSettings settings, read_producer_settings(properties));
-  const std::string topic = parsed.value("--topic").value_or("");
+  const std::string topic = parsed.find("topic").value_or("");
   int64_t acknowledged = 0;
   Result<void> outcome;
   Producer producer(std::move(settings), topic, surroundings_of(environment),
@@ -172,7 +154,7 @@ Result<void> resend(const Parsed& parsed, Environment& environment) {
   TruncatedRecords records(environment.files, parsed.positionals);
   TRY_VOID(records.find_commits());
   for (const std::string& line : records.damage()) environment.err << line << "\n";
-  const bool produces = parsed.has("--bootstrap-server") || parsed.has("--topic") || parsed.has("--partition");
+  const bool produces = parsed.has("bootstrap-server") || parsed.has("topic") || parsed.has("partition");
   TRY_VOID(produces ? produce_truncated(records, parsed, environment) : list_truncated(records, environment));
   if (records.left_out() > 0)
     environment.err << fmt::format("Left out {} records of transactions without a commit.\n", records.left_out());
@@ -181,10 +163,31 @@ Result<void> resend(const Parsed& parsed, Environment& environment) {
 
 }  // namespace
 
-int run_resend(std::span<const std::string> arguments, Environment& environment) {
-  return run_tool(resend_line(), arguments, environment, resend);
-}
+int run_resend(Parsed& parsed, Environment& environment) { return run_tool(parsed, environment, resend); }
 
-Manual resend_manual() { return resend_line().manual(); }
+ToolSpec resend_spec() {
+  return {.program = "castellan resend",
+          .purpose =
+              "Lists the records that a replica has truncated. With --topic and --partition, it produces them again "
+              "with their "
+              "keys, headers and timestamps. Records of uncommitted transactions are omitted.",
+          .commands = {{.options = {{.name = "--bootstrap-server",
+                                     .value = "BOOTSTRAP_SERVER",
+                                     .help = "The addresses of one or more brokers."},
+                                    {.name = "--topic", .value = "TOPIC", .help = "The topic to produce to."},
+                                    {.name = "--partition",
+                                     .value = "PARTITION",
+                                     .type = Option::Type::int32,
+                                     .help = "The partition to produce to."},
+                                    {.name = "--command-config",
+                                     .value = "COMMAND_CONFIG",
+                                     .help = "A file with Java producer properties."}},
+                        .positional = "FILE",
+                        .positional_help = "The .truncated files of one truncation, in the order of their names."}},
+          .native = {
+              .takes_address = with("--topic --partition"),
+              .examples = {{"List the records of a truncation", "castellan resend records.truncated"},
+                           {"Produce them again", "castellan resend records.truncated --topic orders --partition 0"}}}};
+}
 
 }  // namespace castellan::cli::records

@@ -9,29 +9,12 @@
 
 namespace castellan::cli::records {
 
-namespace {
-
-int exit_code_of(const Result<void>& done, Environment& environment) {
-  if (!done && !describe(done.error()).empty()) environment.err << describe(done.error()) + "\n";
+int run_tool(const Parsed& parsed, Environment& environment, Result<void> (*work)(const Parsed&, Environment&)) {
+  const Result<void> done = work(parsed, environment);
+  if (const std::string text = done ? "" : describe(done.error(), environment); !text.empty())
+    environment.err << text + "\n";
   if (interrupted()) return interrupted_exit_code();
   return done ? 0 : 1;
-}
-
-}  // namespace
-
-int run_tool(const FlagLine& line, std::span<const std::string> arguments, Environment& environment,
-             Result<void> (*work)(const FlagValues&, Environment&)) {
-  const FlagValues given = line.parse(arguments);
-  if (given.exit_code) return end_with(*given.exit_code, given.message, environment);
-  return exit_code_of(work(given, environment), environment);
-}
-
-int run_tool(const CommandLine& line, std::span<const std::string> arguments, Environment& environment,
-             Result<void> (*work)(const Parsed&, Environment&)) {
-  if (arguments.empty()) return end_with(0, line.help(), environment);
-  const Parsed parsed = line.parse(arguments, environment.files);
-  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
-  return exit_code_of(work(parsed, environment), environment);
 }
 
 Surroundings surroundings_of(Environment& environment) {
@@ -54,10 +37,10 @@ std::string message_of(const Error& error) {
                                                                 : error.message;
 }
 
-std::string describe(const Error& error) {
-  if (error.code == ErrorCode::INVALID_CONFIG && !has_own_name())
+std::string describe(const Error& error, const Environment& environment) {
+  if (error.code == ErrorCode::INVALID_CONFIG && !environment.reporter->is_native())
     return "org.apache.kafka.common.config.ConfigException: " + config::mask_secrets(error.message);
-  return exception_text({error.code, message_of(error), error.cause});
+  return exception_text({error.code, message_of(error), error.cause}, *environment.reporter);
 }
 
 }  // namespace castellan::cli::records

@@ -6,10 +6,8 @@
 #pragma once
 
 #include "client/records/network.h"
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
 #include "tools/exceptions.h"
-#include "tools/flag_line.h"
-#include "tools/own_name.h"
 #include "tools/terminal.h"
 
 namespace castellan::cli::records {
@@ -18,10 +16,7 @@ namespace castellan::cli::records {
 using namespace client::records;
 
 // The exit code: 1 after an error, which is printed; 128 and its number after a signal; else 0.
-int run_tool(const FlagLine& line, std::span<const std::string> arguments, Environment& environment,
-             Result<void> (*work)(const FlagValues&, Environment&));
-int run_tool(const CommandLine& line, std::span<const std::string> arguments, Environment& environment,
-             Result<void> (*work)(const Parsed&, Environment&));
+int run_tool(const Parsed& parsed, Environment& environment, Result<void> (*work)(const Parsed&, Environment&));
 
 // For a client. From here on signals are for the tool to act on.
 Surroundings surroundings_of(Environment& environment);
@@ -34,6 +29,6 @@ bool must_stop(const Environment& environment);
 void log_line(Environment& environment, std::string_view level, std::string_view text);
 std::string message_of(const Error& error);
 // With the class of Java's exception before it.
-std::string describe(const Error& error);
+std::string describe(const Error& error, const Environment& environment);
 
 }  // namespace castellan::cli::records

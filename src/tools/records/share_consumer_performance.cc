@@ -17,47 +17,7 @@ namespace castellan::cli::records {
 
 namespace {
 
-const FlagLine& share_consumer_perf_line() {
-  static const FlagLine line{
-      "kafka-share-consumer-perf-test",
-      "Measures how fast a share group can read records.",
-      {
-          {.name = "bootstrap-server",
-           .value = "host:port,...",
-           .required = true,
-           .help = "The addresses of one or more brokers."},
-          {.name = "topic", .value = "topic", .required = true, .help = "The topic to read."},
-          {.name = "num-records", .value = "count", .help = "REQUIRED: The minimum number of records to read."},
-          {.name = "group",
-           .value = "group",
-           .help = "The id of the share group to join. Default: perf-share-consumer."},
-          {.name = "threads", .value = "count", .help = "The number of consumers. Default: 1."},
-          {.name = "timeout",
-           .value = "ms",
-           .value_optional = true,
-           .help = "Exits if no record arrives for this long. Default: 10000."},
-          {.name = "fetch-size", .value = "bytes", .help = "The maximum bytes in one fetch. Default: 1048576."},
-          {.name = "socket-buffer-size",
-           .value = "bytes",
-           .help = "The size of the socket's receive buffer. Default: 2097152."},
-          {.name = "command-config", .value = "file", .help = "A file with Java share consumer properties."},
-          {.name = "command-property",
-           .value = "key=value",
-           .repeated = true,
-           .help = "A consumer property. Overrides --command-config."},
-          {.name = "show-detailed-stats", .help = "Also prints statistics for each consumer and interval."},
-          {.name = "show-consumer-stats", .help = "Also prints a summary for each consumer."},
-          {.name = "reporting-interval", .value = "ms", .help = "The interval between statistics. Default: 5000."},
-          {.name = "date-format", .value = "pattern", .help = "The format of times. Default: yyyy-MM-dd HH:mm:ss:SSS."},
-          {.name = "hide-header", .help = "Omits the column names."},
-          {.name = "print-metrics", .help = "Prints each consumer's metrics at the end."},
-          {.name = "messages", .value = "count", .help = "Deprecated: use --num-records."},
-          {.name = "consumer.config", .value = "file", .help = "Deprecated: use --command-config."},
-      }};
-  return line;
-}
-
-Result<ConfigMap> share_perf_properties(const FlagValues& given) {
+Result<ConfigMap> share_perf_properties(const Parsed& given) {
   TRY(ConfigMap properties, properties_of_file(given, {"command-config", "consumer.config"}));
   add_pairs(properties, given, {"command-property"});
   TRY(const int32_t socket_buffer, given.number("socket-buffer-size", 2 << 20));
@@ -73,7 +33,7 @@ Result<ConfigMap> share_perf_properties(const FlagValues& given) {
 
 class ShareGroupMeasure {
  public:
-  ShareGroupMeasure(const FlagValues& given, Environment& environment) : given_(given), environment_(environment) {}
+  ShareGroupMeasure(const Parsed& given, Environment& environment) : given_(given), environment_(environment) {}
 
   Result<void> prepare() {
     constexpr int32_t threads_max = 1000;  // the most that group.share.max.size can be
@@ -83,7 +43,7 @@ class ShareGroupMeasure {
     TRY(const int32_t threads, given_.number("threads", 1));
     if (interval_ <= 0) return mistake("Reporting interval must be greater than 0.");
     if (threads < 1 || threads > threads_max)
-      return mistake("--threads is {}, and must be from 1 to {}.", threads, threads_max);
+      return mistake("threads is {}, and must be from 1 to {}.", threads, threads_max);
     TRY_VOID(date(0));
     TRY(const ConfigMap properties, share_perf_properties(given_));
     TRY(const ConsumerSettings common, read_consumer_settings(properties, true));
@@ -126,7 +86,7 @@ class ShareGroupMeasure {
                                     member.consumer->settings().client.client_id, columns(start, member.count)));
     }
     if (total.records < wanted_ && !interrupted()) {
-      note_failure();
+      environment_.reporter->note_failure();
       say(environment_, fmt::format("WARNING: Exiting before consuming the expected number of records: timeout ({} ms) "
                                     "exceeded. You can use the --timeout option to increase the timeout.",
                                     timeout_));
@@ -198,7 +158,7 @@ class ShareGroupMeasure {
     say(environment_, table.text());
   }
 
-  const FlagValues& given_;
+  const Parsed& given_;
   Environment& environment_;
   int64_t wanted_ = 0, timeout_ = 0, interval_ = 0;
   std::vector<Member> members_;
@@ -206,7 +166,7 @@ class ShareGroupMeasure {
   std::mutex printing_;
 };
 
-Result<void> measure_sharing(const FlagValues& given, Environment& environment) {
+Result<void> measure_sharing(const Parsed& given, Environment& environment) {
   TRY_VOID(given.exactly_one({"messages", "num-records"}));
   TRY_VOID(given.exclude("consumer.config", {"command-config"}));
   if (given.has("messages")) say(environment, "Warning: --messages is deprecated. Use --num-records instead.");
@@ -222,10 +182,62 @@ Result<void> measure_sharing(const FlagValues& given, Environment& environment) 
 
 }  // namespace
 
-int run_share_consumer_perf_test(std::span<const std::string> arguments, Environment& environment) {
-  return run_tool(share_consumer_perf_line(), arguments, environment, measure_sharing);
+int run_share_consumer_perf_test(Parsed& parsed, Environment& environment) {
+  return run_tool(parsed, environment, measure_sharing);
 }
 
-Manual share_consumer_perf_test_manual() { return share_consumer_perf_line().manual(); }
+ToolSpec share_consumer_perf_test_spec() {
+  return {
+      .program = "kafka-share-consumer-perf-test",
+      .purpose = "Measures how fast a share group can read records.",
+      .dialect = Dialect::joptsimple,
+      .commands = {{.options =
+                        {
+                            {.name = "--bootstrap-server",
+                             .value = "host:port,...",
+                             .required = true,
+                             .help = "The addresses of one or more brokers."},
+                            {.name = "--topic", .value = "topic", .required = true, .help = "The topic to read."},
+                            {.name = "--num-records",
+                             .value = "count",
+                             .help = "REQUIRED: The minimum number of records to read."},
+                            {.name = "--group",
+                             .value = "group",
+                             .help = "The id of the share group to join. Default: perf-share-consumer."},
+                            {.name = "--threads", .value = "count", .help = "The number of consumers. Default: 1."},
+                            {.name = "--timeout",
+                             .value = "ms",
+                             .value_optional = true,
+                             .help = "Exits if no record arrives for this long. Default: 10000."},
+                            {.name = "--fetch-size",
+                             .value = "bytes",
+                             .help = "The maximum bytes in one fetch. Default: 1048576."},
+                            {.name = "--socket-buffer-size",
+                             .value = "bytes",
+                             .help = "The size of the socket's receive buffer. Default: 2097152."},
+                            {.name = "--command-config",
+                             .value = "file",
+                             .help = "A file with Java share consumer properties."},
+                            {.name = "--command-property",
+                             .value = "key=value",
+                             .repeated = true,
+                             .help = "A consumer property. Overrides --command-config."},
+                            {.name = "--show-detailed-stats",
+                             .help = "Also prints statistics for each consumer and interval."},
+                            {.name = "--show-consumer-stats", .help = "Also prints a summary for each consumer."},
+                            {.name = "--reporting-interval",
+                             .value = "ms",
+                             .help = "The interval between statistics. Default: 5000."},
+                            {.name = "--date-format",
+                             .value = "pattern",
+                             .help = "The format of times. Default: yyyy-MM-dd HH:mm:ss:SSS."},
+                            {.name = "--hide-header", .help = "Omits the column names."},
+                            {.name = "--print-metrics", .help = "Prints each consumer's metrics at the end."},
+                            {.name = "--messages", .value = "count", .help = "Deprecated: use --num-records."},
+                            {.name = "--consumer.config", .value = "file", .help = "Deprecated: use --command-config."},
+                        }}},
+      .native = {.examples = {{"Read 1,000 records in a share group",
+                               "castellan share-consumer-perf-test --topic orders --num-records 1000"}}}};
+}
 
 }  // namespace castellan::cli::records

@@ -8,35 +8,35 @@
 
 #include <span>
 
+#include "tools/arguments/parsed.h"
 #include "tools/environment.h"
-#include "tools/manual.h"
 
 namespace castellan::cli::records {
 
-int run_console_producer(std::span<const std::string> arguments, Environment& environment);
-int run_console_consumer(std::span<const std::string> arguments, Environment& environment);
-int run_console_share_consumer(std::span<const std::string> arguments, Environment& environment);
-int run_producer_perf_test(std::span<const std::string> arguments, Environment& environment);
-int run_consumer_perf_test(std::span<const std::string> arguments, Environment& environment);
-int run_share_consumer_perf_test(std::span<const std::string> arguments, Environment& environment);
-int run_e2e_latency(std::span<const std::string> arguments, Environment& environment);
-int run_verifiable_producer(std::span<const std::string> arguments, Environment& environment);
-int run_verifiable_consumer(std::span<const std::string> arguments, Environment& environment);
-int run_verifiable_share_consumer(std::span<const std::string> arguments, Environment& environment);
-int run_replica_verification(std::span<const std::string> arguments, Environment& environment);
-int run_resend(std::span<const std::string> arguments, Environment& environment);
+int run_console_producer(Parsed& parsed, Environment& environment);
+int run_console_consumer(Parsed& parsed, Environment& environment);
+int run_console_share_consumer(Parsed& parsed, Environment& environment);
+int run_producer_perf_test(Parsed& parsed, Environment& environment);
+int run_consumer_perf_test(Parsed& parsed, Environment& environment);
+int run_share_consumer_perf_test(Parsed& parsed, Environment& environment);
+int run_e2e_latency(Parsed& parsed, Environment& environment);
+int run_verifiable_producer(Parsed& parsed, Environment& environment);
+int run_verifiable_consumer(Parsed& parsed, Environment& environment);
+int run_verifiable_share_consumer(Parsed& parsed, Environment& environment);
+int run_replica_verification(Parsed& parsed, Environment& environment);
+int run_resend(Parsed& parsed, Environment& environment);
 
-Manual console_producer_manual();
-Manual console_consumer_manual();
-Manual console_share_consumer_manual();
-Manual producer_perf_test_manual();
-Manual consumer_perf_test_manual();
-Manual share_consumer_perf_test_manual();
-Manual e2e_latency_manual();
-Manual verifiable_producer_manual();
-Manual verifiable_consumer_manual();
-Manual verifiable_share_consumer_manual();
-Manual replica_verification_manual();
-Manual resend_manual();
+ToolSpec console_producer_spec();
+ToolSpec console_consumer_spec();
+ToolSpec console_share_consumer_spec();
+ToolSpec producer_perf_test_spec();
+ToolSpec consumer_perf_test_spec();
+ToolSpec share_consumer_perf_test_spec();
+ToolSpec e2e_latency_spec();
+ToolSpec verifiable_producer_spec();
+ToolSpec verifiable_consumer_spec();
+ToolSpec verifiable_share_consumer_spec();
+ToolSpec replica_verification_spec();
+ToolSpec resend_spec();
 
 }  // namespace castellan::cli::records

@@ -14,64 +14,23 @@ namespace castellan::cli::records {
 
 namespace {
 
-const CommandLine& verifiable_consumer_line() {
-  using enum Option::Kind;
-  using enum Option::Type;
-  static constexpr Option options[] = {
-      {.name = "--bootstrap-server", .kind = value, .required = true, .help = "The addresses of one or more brokers."},
-      {.name = "--topic", .kind = value, .required = true, .help = "The topic to read."},
-      {.name = "--group-protocol", .kind = value, .help = "The group protocol: classic or consumer. Default: classic."},
-      {.name = "--group-remote-assignor",
-       .kind = value,
-       .help = "The server-side assignor, for the consumer protocol."},
-      {.name = "--group-id", .kind = value, .required = true, .help = "The id of the group to join."},
-      {.name = "--group-instance-id", .kind = value, .help = "Joins as a static member with this instance id."},
-      {.name = "--max-messages",
-       .kind = value,
-       .help = "Exits after this many records. Default: -1, no limit.",
-       .type = int32},
-      {.name = "--session-timeout",
-       .kind = value,
-       .help = "The session.timeout.ms, for the classic protocol.",
-       .type = int32},
-      {.name = "--verbose", .help = "Also prints each record."},
-      {.name = "--enable-autocommit", .help = "Commits offsets periodically, instead of after each set of records."},
-      {.name = "--close-timeout",
-       .kind = value,
-       .help = "The time limit for committing and leaving the group, in milliseconds. Default: 30000.",
-       .type = int32},
-      {.name = "--reset-policy",
-       .kind = value,
-       .help = "The start position without a committed offset: earliest, latest or none. Default: earliest."},
-      {.name = "--assignment-strategy",
-       .kind = value,
-       .help = "An assignor class of Apache Kafka, for the classic protocol. Default: RangeAssignor."},
-      {.name = "--consumer.config", .kind = value, .help = "Deprecated: use --command-config."},
-      {.name = "--command-config", .kind = value, .help = "A file with Java consumer properties."},
-  };
-  static const CommandLine line{"kafka-verifiable-consumer",
-                                "Reads a topic in a group, and prints assignments, records and commits as JSON.",
-                                {{.options = {std::begin(options), std::end(options)}}}};
-  return line;
-}
-
 Result<ConsumerSettings> verifiable_consumer_settings(const Parsed& parsed, Environment& environment) {
-  TRY(ConfigMap properties, properties_of_file(parsed, "--consumer.config", environment));
-  const auto take = [&](OptionName option, const char* key, const char* otherwise = "") {
-    if (parsed.has(option) || *otherwise != 0) properties[key] = parsed.value(option).value_or(otherwise);
+  TRY(ConfigMap properties, properties_of_file(parsed, "consumer.config", environment));
+  const auto take = [&](FlagName option, const char* key, const char* otherwise = "") {
+    if (parsed.has(option) || *otherwise != 0) properties[key] = parsed.find(option).value_or(otherwise);
   };
-  take("--bootstrap-server", "bootstrap.servers");
-  take("--group-id", "group.id");
-  take("--group-instance-id", "group.instance.id");
-  take("--session-timeout", "session.timeout.ms");
-  take("--reset-policy", "auto.offset.reset", "earliest");
-  take("--group-protocol", "group.protocol", "classic");
+  take("bootstrap-server", "bootstrap.servers");
+  take("group-id", "group.id");
+  take("group-instance-id", "group.instance.id");
+  take("session-timeout", "session.timeout.ms");
+  take("reset-policy", "auto.offset.reset", "earliest");
+  take("group-protocol", "group.protocol", "classic");
   if (upper_case(properties["group.protocol"]) == "CONSUMER") {
-    take("--group-remote-assignor", "group.remote.assignor");
+    take("group-remote-assignor", "group.remote.assignor");
   } else {
-    take("--assignment-strategy", "partition.assignment.strategy", "org.apache.kafka.clients.consumer.RangeAssignor");
+    take("assignment-strategy", "partition.assignment.strategy", "org.apache.kafka.clients.consumer.RangeAssignor");
   }
-  properties["enable.auto.commit"] = parsed.has("--enable-autocommit") ? "true" : "false";
+  properties["enable.auto.commit"] = parsed.has("enable-autocommit") ? "true" : "false";
   return read_consumer_settings(properties);
 }
 
@@ -84,12 +43,12 @@ class VerifiableConsumer {
   VerifiableConsumer(ConsumerSettings settings, const Parsed& parsed, Environment& environment)
       : environment_(environment),
         consumer_(std::move(settings), surroundings_of(environment)),
-        output_(consumer_),
-        left_(parsed.number("--max-messages", -1)),
-        verbose_(parsed.has("--verbose")) {
+        output_(consumer_, environment.reporter->escapes_output()),
+        left_(parsed.integer("max-messages", -1)),
+        verbose_(parsed.has("verbose")) {
     consumer_.listen({[this](const Partitions& partitions) { announce("partitions_assigned", partitions); },
                       [this](const Partitions& partitions) { announce("partitions_revoked", partitions); }});
-    consumer_.subscribe(parsed.value("--topic").value_or(""));
+    consumer_.subscribe(parsed.find("topic").value_or(""));
   }
 
   void run(Milliseconds close_timeout) {
@@ -97,9 +56,9 @@ class VerifiableConsumer {
     Result<void> going;
     while (going && left_ != 0 && !must_stop(environment_)) going = read_some();
     if (!going) {
-      note_failure();
+      environment_.reporter->note_failure();
       log_line(environment_, "ERROR",
-               "Error during processing, terminating consumer process: \n" + describe(going.error()));
+               "Error during processing, terminating consumer process: \n" + describe(going.error(), environment_));
     }
     // Kafka's tool prints this as the JVM begins to end, which without a signal is after all else.
     const bool signalled = interrupted();
@@ -174,16 +133,63 @@ class VerifiableConsumer {
 Result<void> consume_verifiably(const Parsed& parsed, Environment& environment) {
   TRY(ConsumerSettings settings, verifiable_consumer_settings(parsed, environment));
   VerifiableConsumer(std::move(settings), parsed, environment)
-      .run(Milliseconds(parsed.number("--close-timeout", 30'000)));
+      .run(Milliseconds(parsed.integer("close-timeout", 30'000)));
   return {};
 }
 
 }  // namespace
 
-int run_verifiable_consumer(std::span<const std::string> arguments, Environment& environment) {
-  return run_tool(verifiable_consumer_line(), arguments, environment, consume_verifiably);
+int run_verifiable_consumer(Parsed& parsed, Environment& environment) {
+  return run_tool(parsed, environment, consume_verifiably);
 }
 
-Manual verifiable_consumer_manual() { return verifiable_consumer_line().manual(); }
+ToolSpec verifiable_consumer_spec() {
+  static constexpr Option options[] = {
+      {.name = "--bootstrap-server",
+       .value = "BOOTSTRAP_SERVER",
+       .required = true,
+       .help = "The addresses of one or more brokers."},
+      {.name = "--topic", .value = "TOPIC", .required = true, .help = "The topic to read."},
+      {.name = "--group-protocol",
+       .value = "GROUP_PROTOCOL",
+       .help = "The group protocol: classic or consumer. Default: classic."},
+      {.name = "--group-remote-assignor",
+       .value = "GROUP_REMOTE_ASSIGNOR",
+       .help = "The server-side assignor, for the consumer protocol."},
+      {.name = "--group-id", .value = "GROUP_ID", .required = true, .help = "The id of the group to join."},
+      {.name = "--group-instance-id",
+       .value = "GROUP_INSTANCE_ID",
+       .help = "Joins as a static member with this instance id."},
+      {.name = "--max-messages",
+       .value = "MAX_MESSAGES",
+       .type = Option::Type::int32,
+       .help = "Exits after this many records. Default: -1, no limit."},
+      {.name = "--session-timeout",
+       .value = "SESSION_TIMEOUT",
+       .type = Option::Type::int32,
+       .help = "The session.timeout.ms, for the classic protocol."},
+      {.name = "--verbose", .help = "Also prints each record."},
+      {.name = "--enable-autocommit", .help = "Commits offsets periodically, instead of after each set of records."},
+      {.name = "--close-timeout",
+       .value = "CLOSE_TIMEOUT",
+       .type = Option::Type::int32,
+       .help = "The time limit for committing and leaving the group, in milliseconds. Default: 30000."},
+      {.name = "--reset-policy",
+       .value = "RESET_POLICY",
+       .help = "The start position without a committed offset: earliest, latest or none. Default: earliest."},
+      {.name = "--assignment-strategy",
+       .value = "ASSIGNMENT_STRATEGY",
+       .help = "An assignor class of Apache Kafka, for the classic protocol. Default: RangeAssignor."},
+      {.name = "--consumer.config", .value = "CONSUMER.CONFIG", .help = "Deprecated: use --command-config."},
+      {.name = "--command-config", .value = "COMMAND_CONFIG", .help = "A file with Java consumer properties."},
+  };
+  return {
+      .program = "kafka-verifiable-consumer",
+      .purpose = "Reads a topic in a group, and prints assignments, records and commits as JSON.",
+      .commands = {{.options = {std::begin(options), std::end(options)}}},
+      .script = {.shows_help_without_arguments = true},
+      .native = {.examples = {{"Read ten records in a group",
+                               "castellan verifiable-consumer --topic orders --group-id check --max-messages 10"}}}};
+}
 
 }  // namespace castellan::cli::records

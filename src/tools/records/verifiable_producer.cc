@@ -15,55 +15,9 @@ namespace castellan::cli::records {
 
 namespace {
 
-const CommandLine& verifiable_producer_line() {
-  using enum Option::Kind;
-  using enum Option::Type;
-  static constexpr Option options[] = {
-      {.name = "--topic", .kind = value, .required = true, .help = "The topic to write to."},
-      {.name = "--bootstrap-server",
-       .kind = value,
-       .required = true,
-       .exclusive_group = 1,
-       .help = "The addresses of one or more brokers."},
-      {.name = "--max-messages",
-       .kind = value,
-       .help = "Exits after this many records. Default: -1, no limit.",
-       .type = int32},
-      {.name = "--throughput",
-       .kind = value,
-       .help = "The maximum records per second. Default: -1, no limit.",
-       .type = int32},
-      {.name = "--acks",
-       .kind = value,
-       .help = "The required acknowledgements (acks). Default: -1, all in-sync replicas.",
-       .type = int32,
-       .choices = "0|1|-1"},
-      {.name = "--producer.config", .kind = value, .help = "Deprecated: use --command-config."},
-      {.name = "--message-create-time",
-       .kind = value,
-       .help = "The first record's timestamp, in milliseconds since 1970.",
-       .type = int64},
-      {.name = "--value-prefix",
-       .kind = value,
-       .help = "A number that is put before each value, followed by a dot.",
-       .type = int32},
-      {.name = "--repeating-keys",
-       .kind = value,
-       .help = "Cycles through this many keys, starting at 0.",
-       .type = int32},
-      {.name = "--command-config",
-       .kind = value,
-       .help = "A file with Java producer properties. Retries are off unless the file enables them."},
-  };
-  static const CommandLine line{"kafka-verifiable-producer",
-                                "Writes increasing numbers to a topic, and prints the result of each write as JSON.",
-                                {{.options = {std::begin(options), std::end(options)}}}};
-  return line;
-}
-
 struct SendEvents {
   void failed(std::optional<BytesView> key, std::optional<BytesView> value, const Error& error) const {
-    note_failure();
+    environment.reporter->note_failure();
     say(environment, record_event("producer_send_error", key, value, topic)
                          .set("exception", "class " + exception_class_of(error))
                          .set("message", message_of(error))
@@ -95,13 +49,13 @@ struct SendEvents {
 
 // How many were handed over.
 int64_t send_numbers(const Parsed& parsed, Producer& producer, SendEvents& events) {
-  const int64_t count = parsed.number("--max-messages", -1);
-  const bool keyed = parsed.has("--repeating-keys");
-  const int64_t keys = parsed.number("--repeating-keys", 0);
-  const std::string prefix = parsed.has("--value-prefix") ? fmt::format("{}.", parsed.number("--value-prefix", 0)) : "";
-  int64_t create_time = parsed.number("--message-create-time", -1);
+  const int64_t count = parsed.integer("max-messages", -1);
+  const bool keyed = parsed.has("repeating-keys");
+  const int64_t keys = parsed.integer("repeating-keys", 0);
+  const std::string prefix = parsed.has("value-prefix") ? fmt::format("{}.", parsed.integer("value-prefix", 0)) : "";
+  int64_t create_time = parsed.integer("message-create-time", -1);
   const int64_t start = wall_now();
-  const Pace pace(static_cast<double>(parsed.number("--throughput", -1)));
+  const Pace pace(static_cast<double>(parsed.integer("throughput", -1)));
   int64_t number = 0;
   for (; number != count; ++number) {
     pace.wait_for(number, producer);
@@ -120,14 +74,14 @@ int64_t send_numbers(const Parsed& parsed, Producer& producer, SendEvents& event
 }
 
 Result<void> produce_verifiably(const Parsed& parsed, Environment& environment) {
-  TRY(ConfigMap properties, properties_of_file(parsed, "--producer.config", environment));
+  TRY(ConfigMap properties, properties_of_file(parsed, "producer.config", environment));
   properties["bootstrap.servers"] =
-      text_of(properties, "bootstrap.servers", parsed.value("--bootstrap-server").value_or(""));
-  properties["acks"] = text_of(properties, "acks", parsed.value("--acks").value_or("-1"));
+      text_of(properties, "bootstrap.servers", parsed.find("bootstrap-server").value_or(""));
+  properties["acks"] = text_of(properties, "acks", parsed.find("acks").value_or("-1"));
   properties["retries"] = text_of(properties, "retries", "0");
   TRY_VOID(refuse_transactions(properties));
   TRY(ProducerSettings settings, read_producer_settings(properties));
-  SendEvents events{environment, parsed.value("--topic").value_or("")};
+  SendEvents events{environment, parsed.find("topic").value_or("")};
   Producer producer(std::move(settings), events.topic, surroundings_of(environment),
                     [&](int32_t partition, const OutgoingBatch& batch) { events.take(partition, batch); });
   const int64_t start = wall_now();
@@ -138,7 +92,7 @@ Result<void> produce_verifiably(const Parsed& parsed, Environment& environment) 
   say(environment, event("tool_data")
                        .set("sent", sent)
                        .set("acked", events.acknowledged)
-                       .set("target_throughput", parsed.number("--throughput", -1))
+                       .set("target_throughput", parsed.integer("throughput", -1))
                        .set("avg_throughput", per_second(static_cast<double>(events.acknowledged), wall_now() - start))
                        .text());
   return {};
@@ -146,10 +100,57 @@ Result<void> produce_verifiably(const Parsed& parsed, Environment& environment) 
 
 }  // namespace
 
-int run_verifiable_producer(std::span<const std::string> arguments, Environment& environment) {
-  return run_tool(verifiable_producer_line(), arguments, environment, produce_verifiably);
+int run_verifiable_producer(Parsed& parsed, Environment& environment) {
+  return run_tool(parsed, environment, produce_verifiably);
 }
 
-Manual verifiable_producer_manual() { return verifiable_producer_line().manual(); }
+ToolSpec verifiable_producer_spec() {
+  static constexpr Option options[] = {
+      {.name = "--topic", .value = "TOPIC", .required = true, .help = "The topic to write to."},
+      {.name = "--bootstrap-server",
+       .value = "BOOTSTRAP_SERVER",
+       .required = true,
+       .exclusive_group = 1,
+       .help = "The addresses of one or more brokers."},
+      {.name = "--max-messages",
+       .value = "MAX_MESSAGES",
+       .type = Option::Type::int32,
+       .help = "Exits after this many records. Default: -1, no limit."},
+      {.name = "--throughput",
+       .value = "THROUGHPUT",
+       .type = Option::Type::int32,
+       .help = "The maximum records per second. Default: -1, no limit."},
+      {.name = "--acks",
+       .value = "ACKS",
+       .type = Option::Type::int32,
+       .choices = "0|1|-1",
+       .help = "The required acknowledgements (acks). Default: -1, all in-sync replicas."},
+      {.name = "--producer.config", .value = "PRODUCER.CONFIG", .help = "Deprecated: use --command-config."},
+      {.name = "--message-create-time",
+       .value = "MESSAGE_CREATE_TIME",
+       .type = Option::Type::int64,
+       .help = "The first record's timestamp, in milliseconds since 1970."},
+      {.name = "--value-prefix",
+       .value = "VALUE_PREFIX",
+       .type = Option::Type::int32,
+       .help = "A number that is put before each value, followed by a dot."},
+      {.name = "--repeating-keys",
+       .value = "REPEATING_KEYS",
+       .type = Option::Type::int32,
+       .help = "Cycles through this many keys, starting at 0."},
+      {.name = "--command-config",
+       .value = "COMMAND_CONFIG",
+       .help = "A file with Java producer properties. Retries are off unless the file enables them."},
+  };
+  return {.program = "kafka-verifiable-producer",
+          .purpose = "Writes increasing numbers to a topic, and prints the result of each write as JSON.",
+          .commands = {{.options = {std::begin(options), std::end(options)}}},
+          .script = {.shows_help_without_arguments = true},
+          // An address in the client file overrides the option.
+          .native = {
+              .takes_address = without("--command-config --producer.config"),
+              .takes_client_file = never,
+              .examples = {{"Write ten numbers", "castellan verifiable-producer --topic orders --max-messages 10"}}}};
+}
 
 }  // namespace castellan::cli::records

@@ -18,42 +18,13 @@ namespace castellan::cli::records {
 
 namespace {
 
-const CommandLine& verifiable_share_consumer_line() {
-  using enum Option::Kind;
-  using enum Option::Type;
-  static constexpr Option options[] = {
-      {.name = "--bootstrap-server", .kind = value, .required = true, .help = "The addresses of one or more brokers."},
-      {.name = "--topic", .kind = value, .required = true, .help = "The topic to read."},
-      {.name = "--group-id", .kind = value, .required = true, .help = "The id of the share group to join."},
-      {.name = "--max-messages",
-       .kind = value,
-       .help = "Exits after this many acknowledgements. Default: -1, no limit.",
-       .type = int32},
-      {.name = "--verbose", .help = "Also prints each record."},
-      {.name = "--acknowledgement-mode",
-       .kind = value,
-       .help = "auto acknowledges with the next fetch. sync and async send a separate request. Default: auto."},
-      {.name = "--ack-pattern",
-       .kind = value,
-       .help = "A comma-separated list of accept, release, reject and renew. A record's offset modulo the list's "
-               "length selects its entry. A renewed record gets the next entry."},
-      {.name = "--offset-reset-strategy",
-       .kind = value,
-       .help = "Sets the group's share.auto.offset.reset before reading: earliest or latest."},
-      {.name = "--command-config", .kind = value, .help = "A file with Java share consumer properties."},
-  };
-  static const CommandLine line{"kafka-verifiable-share-consumer",
-                                "Reads a topic in a share group, and prints records and acknowledgements as JSON.",
-                                {{.options = {std::begin(options), std::end(options)}}}};
-  return line;
-}
-
 constexpr std::string_view acknowledgement_names[] = {"GAP", "ACCEPT", "RELEASE", "REJECT", "RENEW"};
 
-Result<std::vector<Acknowledgement>> acknowledgement_pattern(std::string_view text, bool commits) {
+Result<std::vector<Acknowledgement>> acknowledgement_pattern(const Parsed& parsed, bool commits) {
+  const std::string text = parsed.value("ack-pattern");
   std::vector<Acknowledgement> pattern;
   if (text.empty()) return pattern;
-  const auto refuse = [](std::string_view why) { return usage_error(verifiable_share_consumer_line(), why); };
+  const auto refuse = [&parsed](std::string_view why) { return parsed.usage(why); };
   for (const std::string_view item : words::split(text, ',')) {
     const auto* found =
         std::find(acknowledgement_names + 1, std::end(acknowledgement_names), upper_case(trimmed(item)));
@@ -70,7 +41,8 @@ Result<std::vector<Acknowledgement>> acknowledgement_pattern(std::string_view te
 Result<void> set_share_offset_reset(const ConfigMap& properties, const std::string& strategy) {
   constexpr int8_t group_resource = 32;
   using Response = wire::IncrementalAlterConfigsResponse;
-  TRY(auto options, cluster_options("--bootstrap-server", properties.at("bootstrap.servers"), properties, "castellan"));
+  TRY(auto options,
+      cluster_options("--bootstrap-server", properties.at("bootstrap.servers"), properties, "castellan", false));
   wire::IncrementalAlterConfigsRequest request;
   request.resources.push_back({.resource_type = group_resource,
                                .resource_name = properties.at("group.id"),
@@ -91,7 +63,7 @@ class VerifiableShareConsumer {
         consumer_(std::move(settings), surroundings_of(environment), Acknowledgement::accept),
         pattern_(std::move(pattern)),
         commits_(commits),
-        verbose_(parsed.has("--verbose")) {
+        verbose_(parsed.has("verbose")) {
     consumer_.listen_to_acknowledgements([this](const auto& ranges, ErrorCode error) { report(ranges, error); });
   }
 
@@ -210,29 +182,28 @@ class VerifiableShareConsumer {
 };
 
 Result<void> share_verifiably(const Parsed& parsed, Environment& environment) {
-  const std::string mode = words::lower_case(parsed.value("--acknowledgement-mode").value_or("auto"));
+  const std::string mode = words::lower_case(parsed.find("acknowledgement-mode").value_or("auto"));
   if (mode != "auto" && mode != "sync" && mode != "async")
-    return usage_error(verifiable_share_consumer_line(), "--acknowledgement-mode is auto, sync or async");
-  TRY(auto pattern, acknowledgement_pattern(parsed.value("--ack-pattern").value_or(""), mode != "auto"));
-  const auto file = parsed.value("--command-config");
+    return parsed.usage("--acknowledgement-mode is auto, sync or async");
+  TRY(auto pattern, acknowledgement_pattern(parsed, mode != "auto"));
+  const auto file = parsed.find("command-config");
   TRY(ConfigMap properties, file ? read_properties_file(*file) : ConfigMap());
-  properties["bootstrap.servers"] = parsed.value("--bootstrap-server").value_or("");
-  properties["group.id"] = parsed.value("--group-id").value_or("");
+  properties["bootstrap.servers"] = parsed.find("bootstrap-server").value_or("");
+  properties["group.id"] = parsed.find("group-id").value_or("");
   TRY(ConsumerSettings settings, read_consumer_settings(properties, true));
   VerifiableShareConsumer consumer(std::move(settings), std::move(pattern), mode != "auto", parsed, environment);
 
   say(environment, event("startup_complete").text());
   Result<void> done;
-  if (const auto strategy = words::lower_case(parsed.value("--offset-reset-strategy").value_or(""));
-      !strategy.empty()) {
+  if (const auto strategy = words::lower_case(parsed.find("offset-reset-strategy").value_or("")); !strategy.empty()) {
     done = set_share_offset_reset(properties, strategy);
     if (done) say(environment, event("offset_reset_strategy_set").set("offsetResetStrategy", strategy).text());
   }
-  if (done) done = consumer.read(parsed.value("--topic").value_or(""), parsed.number("--max-messages", -1));
+  if (done) done = consumer.read(parsed.find("topic").value_or(""), parsed.integer("max-messages", -1));
   if (!done) {
-    note_failure();
+    environment.reporter->note_failure();
     log_line(environment, "ERROR",
-             "Error during processing, terminating share consumer process: \n" + describe(done.error()));
+             "Error during processing, terminating share consumer process: \n" + describe(done.error(), environment));
   }
   // Kafka's tool prints this as the JVM begins to end, which without a signal is after all else.
   const bool signalled = interrupted();
@@ -245,10 +216,42 @@ Result<void> share_verifiably(const Parsed& parsed, Environment& environment) {
 
 }  // namespace
 
-int run_verifiable_share_consumer(std::span<const std::string> arguments, Environment& environment) {
-  return run_tool(verifiable_share_consumer_line(), arguments, environment, share_verifiably);
+int run_verifiable_share_consumer(Parsed& parsed, Environment& environment) {
+  return run_tool(parsed, environment, share_verifiably);
 }
 
-Manual verifiable_share_consumer_manual() { return verifiable_share_consumer_line().manual(); }
+ToolSpec verifiable_share_consumer_spec() {
+  static constexpr Option options[] = {
+      {.name = "--bootstrap-server",
+       .value = "BOOTSTRAP_SERVER",
+       .required = true,
+       .help = "The addresses of one or more brokers."},
+      {.name = "--topic", .value = "TOPIC", .required = true, .help = "The topic to read."},
+      {.name = "--group-id", .value = "GROUP_ID", .required = true, .help = "The id of the share group to join."},
+      {.name = "--max-messages",
+       .value = "MAX_MESSAGES",
+       .type = Option::Type::int32,
+       .help = "Exits after this many acknowledgements. Default: -1, no limit."},
+      {.name = "--verbose", .help = "Also prints each record."},
+      {.name = "--acknowledgement-mode",
+       .value = "ACKNOWLEDGEMENT_MODE",
+       .help = "auto acknowledges with the next fetch. sync and async send a separate request. Default: auto."},
+      {.name = "--ack-pattern",
+       .value = "ACK_PATTERN",
+       .help = "A comma-separated list of accept, release, reject and renew. A record's offset modulo the list's "
+               "length selects its entry. A renewed record gets the next entry."},
+      {.name = "--offset-reset-strategy",
+       .value = "OFFSET_RESET_STRATEGY",
+       .help = "Sets the group's share.auto.offset.reset before reading: earliest or latest."},
+      {.name = "--command-config", .value = "COMMAND_CONFIG", .help = "A file with Java share consumer properties."},
+  };
+  return {.program = "kafka-verifiable-share-consumer",
+          .purpose = "Reads a topic in a share group, and prints records and acknowledgements as JSON.",
+          .commands = {{.options = {std::begin(options), std::end(options)}}},
+          .script = {.shows_help_without_arguments = true},
+          .native = {.examples = {{"Read ten records in a share group",
+                                   "castellan verifiable-share-consumer --topic orders --group-id shared-check "
+                                   "--offset-reset-strategy earliest --max-messages 10"}}}};
+}
 
 }  // namespace castellan::cli::records

@@ -10,7 +10,7 @@
 #include "common/base/words.h"
 #include "common/config/stored_value.h"
 #include "remote/catalog/events.h"
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
 #include "tools/input_file.h"
 #include "tools/restore/folders.h"
 #include "tools/restore/plan.h"
@@ -25,58 +25,6 @@ namespace {
 
 // The lost cluster has also given out ids that no snapshot shows. Their producers may still be running.
 constexpr int64_t skipped_producer_ids = 1'000'000'000;
-
-CommandLine restore_command_line() {
-  using Kind = Option::Kind;
-  const auto option = [](std::string_view name, Kind kind, bool required, std::string_view help) {
-    return Option{.name = name, .kind = kind, .required = required, .help = help};
-  };
-  const Option config =
-      option("--config", Kind::value, true, "The configuration file of this node. The node must be stopped.");
-  const Option yes =
-      option("--yes", Kind::flag, false, "Writes the partitions. Without this option they are only listed.");
-  const Option excluded = option("--exclude-topics", Kind::repeated, false,
-                                 "Excludes these topics, separated by commas: NAME, or NAME-ID as in the bucket.");
-  const Option history = option("--history", Kind::repeated, false,
-                                "Chooses among a partition's histories: TOPIC-PARTITION:NUMBER as listed, or newest.");
-  return {
-      "castellan restore",
-      "Restores tiered topics from their bucket. Only take-over writes to the bucket.",
-      {{"cluster",
-        "Writes the topics on one broker of a newly formatted cluster, and a plan for the controllers.",
-        {config,
-         option("--broker-list", Kind::value, true, "The ids of the brokers that get a replica of each partition."),
-         option("--output", Kind::value, true, "The file to write the plan to."),
-         option("--topic", Kind::repeated, false, "Restores only this topic: NAME, or NAME-ID as in the bucket."),
-         option("--owner", Kind::repeated, false,
-                "Chooses among clusters that share the prefix: an owner id as listed, or none."),
-         excluded, history, yes}},
-       {"controller",
-        "Adds the topics of a plan to a newly formatted controller.",
-        {config},
-        "PLAN",
-        "The file that `restore cluster` has written."},
-       {"replica",
-        "Writes partitions of an existing topic on one of their brokers, after all their replicas were lost.",
-        {config,
-         option("--topic", Kind::value, true, "The topic: NAME, or NAME-ID as in the bucket."),
-         {.name = "--partition",
-          .kind = Kind::several,
-          .required = true,
-          .help = "The numbers of the partitions.",
-          .type = Option::Type::int32},
-         excluded,
-         history,
-         yes}},
-       {"take-over",
-        "Lets a restored cluster upload and delete. The former owner of the bucket then only reads.",
-        {option("--config", Kind::value, true, "The configuration file of a running broker on this machine."),
-         option("--topic", Kind::repeated, false, "Repeats this option of `restore cluster`."),
-         option("--exclude-topics", Kind::repeated, false, "Repeats this option of `restore cluster`."),
-         option("--discard-uploads", Kind::flag, false,
-                "Takes over although this cluster lacks uploaded records. New records get their offsets."),
-         option("--yes", Kind::flag, false, "Takes the bucket over. Without this option the owner is only shown.")}}}};
-}
 
 std::unexpected<Error> only_listed() {
   return fail(ErrorCode::INVALID_REQUEST, "nothing was written; run again with --yes");
@@ -101,7 +49,7 @@ Result<objects::BucketSurvey> survey_topics(const Parsed& parsed, const tier::Se
   TRY_VOID(choice.check_exclusions(index));
   std::optional<std::set<TopicId>> owners;
   if (parsed.command == "cluster") {
-    TRY(owners, choice.choose_owners(index, parsed.values("--owner"), environment.out));
+    TRY(owners, choice.choose_owners(index, parsed.values("owner"), environment.out));
   }
   const auto is_wanted = [&](const std::string& name, const TopicIdPartition& id) {
     return choice.includes(name, id.topic) && (!owners || owners->contains(index.owner_of(id.topic))) &&
@@ -181,7 +129,7 @@ Result<std::string> restore_cluster(const Parsed& parsed, const StoppedNode& nod
   Plan plan{.cluster_id = node.cluster_id,
             .restored_broker = node.server.node_id.value,
             .next_producer_id = skipped_producer_ids};
-  TRY(plan.brokers, parse_broker_ids(*parsed.value("--broker-list")));
+  TRY(plan.brokers, parse_broker_ids(*parsed.find("broker-list")));
   TRY_VOID(check_plan(plan));
   TRY(const auto bucket, node.open_bucket(environment));
   TRY_VOID(node.check_never_started(environment.files));
@@ -190,8 +138,8 @@ Result<std::string> restore_cluster(const Parsed& parsed, const StoppedNode& nod
     return fail(ErrorCode::INVALID_REQUEST, "{} exists; a cluster is restored on newly formatted nodes", *path);
 
   TRY(auto survey, survey_topics(parsed, *bucket, environment));
-  TRY_VOID(print_and_select(survey, parsed.values("--history"), environment.out));
-  for (const std::string& given : parsed.values("--topic")) {
+  TRY_VOID(print_and_select(survey, parsed.values("history"), environment.out));
+  for (const std::string& given : parsed.values("topic")) {
     if (std::ranges::none_of(survey.topics, [&](const auto& one) { return names_topic(given, one.name, one.id); }))
       return fail(ErrorCode::INVALID_REQUEST, "the bucket has no usable segment of topic {}", given);
   }
@@ -202,9 +150,9 @@ Result<std::string> restore_cluster(const Parsed& parsed, const StoppedNode& nod
   add_found_topics(survey, plan, environment.out);
   plan.topics.push_back(catalog_topic(bucket->metadata, plan, environment.entropy));
   TRY_VOID(check_plan(plan));
-  if (!parsed.has("--yes")) return only_listed();
+  if (!parsed.has("yes")) return only_listed();
 
-  const std::string output = *parsed.value("--output");
+  const std::string output = *parsed.find("output");
   TRY_VOID(write_cluster_folders(survey, plan, folders));
   // A wrong path must fail while the command can still be repeated.
   TRY_VOID(environment.files.replace_file(output, {}));
@@ -248,13 +196,13 @@ Result<std::string> restore_controller(const Parsed& parsed, const StoppedNode& 
 
 // It writes no marker. A lost replica might return, and have other records with the same offset and epoch.
 Result<std::string> restore_replica(const Parsed& parsed, const StoppedNode& node, Environment& environment) {
-  const std::string given = *parsed.value("--topic");
+  const std::string given = *parsed.find("topic");
   std::set<int32_t> indexes;
-  for (const std::string& word : parsed.values("--partition")) indexes.insert(parse_number<int32_t>(word).value_or(-1));
+  for (const std::string& word : parsed.values("partition")) indexes.insert(parse_number<int32_t>(word).value_or(-1));
   TRY(const auto bucket, node.open_bucket(environment));
   TRY(auto folders, Folders::open(node.server, environment));
   TRY(auto survey, survey_topics(parsed, *bucket, environment, indexes));
-  TRY_VOID(print_and_select(survey, parsed.values("--history"), environment.out));
+  TRY_VOID(print_and_select(survey, parsed.values("history"), environment.out));
   for (const int32_t index : indexes) {
     if (survey.topics.size() != 1 || selected_history(survey.topics.front(), index).segments.empty())
       return fail(ErrorCode::INVALID_REQUEST, "the bucket has no usable segment of partition {} of {}", index, given);
@@ -264,7 +212,7 @@ Result<std::string> restore_replica(const Parsed& parsed, const StoppedNode& nod
     if (const auto path = folders.existing(log::TopicPartition{survey.topics.front().name, index}))
       return fail(ErrorCode::INVALID_REQUEST, "{} exists; move it out of the log directory if it is of no use", *path);
   }
-  if (!parsed.has("--yes")) return only_listed();
+  if (!parsed.has("yes")) return only_listed();
   const objects::FoundTopic& topic = survey.topics.front();
   for (const int32_t index : indexes)
     TRY_VOID(folders.add_tiered({topic.name, index}, topic.id, selected_history(topic, index).prefix, std::nullopt));
@@ -275,10 +223,10 @@ Result<std::string> restore_replica(const Parsed& parsed, const StoppedNode& nod
 Result<std::string> run_restore_command(const Parsed& parsed, Environment& environment) {
   if (parsed.command == "take-over") {
     TRY_VOID(take_over_bucket(parsed, environment));
-    if (!parsed.has("--yes")) return only_listed();
+    if (!parsed.has("yes")) return only_listed();
     return "This cluster owns the bucket now. Its brokers notice that within remote.log.manager.task.interval.ms.\n";
   }
-  TRY(const auto node, StoppedNode::lock(*parsed.value("--config"), environment));
+  TRY(const auto node, StoppedNode::lock(*parsed.find("config"), environment));
   if (parsed.command == "cluster") return restore_cluster(parsed, node, environment);
   if (parsed.command == "controller") return restore_controller(parsed, node, environment);
   return restore_replica(parsed, node, environment);
@@ -287,11 +235,88 @@ Result<std::string> run_restore_command(const Parsed& parsed, Environment& envir
 }  // namespace
 }  // namespace restore
 
-Manual restore_manual() { return restore::restore_command_line().manual(); }
+ToolSpec restore_spec() {
+  const Option config = {.name = "--config",
+                         .value = "CONFIG",
+                         .required = true,
+                         .help = "The configuration file of this node. The node must be stopped."};
+  const Option yes = {.name = "--yes", .help = "Writes the partitions. Without this option they are only listed."};
+  const Option excluded = {.name = "--exclude-topics",
+                           .value = "EXCLUDE_TOPICS",
+                           .repeated = true,
+                           .help = "Excludes these topics, separated by commas: NAME, or NAME-ID as in the bucket."};
+  const Option history = {
+      .name = "--history",
+      .value = "HISTORY",
+      .repeated = true,
+      .help = "Chooses among a partition's histories: TOPIC-PARTITION:NUMBER as listed, or newest."};
+  return {.program = "castellan restore",
+          .purpose = "Restores tiered topics from their bucket. Only take-over writes to the bucket.",
+          .commands =
+              {{"cluster",
+                "Writes the topics on one broker of a newly formatted cluster, and a plan for the controllers.",
+                {config,
+                 {.name = "--broker-list",
+                  .value = "BROKER_LIST",
+                  .required = true,
+                  .help = "The ids of the brokers that get a replica of each partition."},
+                 {.name = "--output", .value = "OUTPUT", .required = true, .help = "The file to write the plan to."},
+                 {.name = "--topic",
+                  .value = "TOPIC",
+                  .repeated = true,
+                  .help = "Restores only this topic: NAME, or NAME-ID as in the bucket."},
+                 {.name = "--owner",
+                  .value = "OWNER",
+                  .repeated = true,
+                  .help = "Chooses among clusters that share the prefix: an owner id as listed, or none."},
+                 excluded,
+                 history,
+                 yes}},
+               {"controller",
+                "Adds the topics of a plan to a newly formatted controller.",
+                {config},
+                "PLAN",
+                "The file that `restore cluster` has written."},
+               {"replica",
+                "Writes partitions of an existing topic on one of their brokers, after all their replicas were lost.",
+                {config,
+                 {.name = "--topic",
+                  .value = "TOPIC",
+                  .required = true,
+                  .help = "The topic: NAME, or NAME-ID as in the bucket."},
+                 {.name = "--partition",
+                  .value = "PARTITION",
+                  .type = Option::Type::int32,
+                  .required = true,
+                  .several = true,
+                  .help = "The numbers of the partitions."},
+                 excluded,
+                 history,
+                 yes}},
+               {"take-over",
+                "Lets a restored cluster upload and delete. The former owner of the bucket then only reads.",
+                {{.name = "--config",
+                  .value = "CONFIG",
+                  .required = true,
+                  .help = "The configuration file of a running broker on this machine."},
+                 {.name = "--topic",
+                  .value = "TOPIC",
+                  .repeated = true,
+                  .help = "Repeats this option of `restore cluster`."},
+                 {.name = "--exclude-topics",
+                  .value = "EXCLUDE_TOPICS",
+                  .repeated = true,
+                  .help = "Repeats this option of `restore cluster`."},
+                 {.name = "--discard-uploads",
+                  .help = "Takes over although this cluster lacks uploaded records. New records get their offsets."},
+                 {.name = "--yes", .help = "Takes the bucket over. Without this option the owner is only shown."}}}},
+          .native = {
+              .examples = {
+                  {"List the partitions that the bucket can restore",
+                   "castellan restore cluster --config server.properties --broker-list 1,2,3 --output restore.json"}}}};
+}
 
-int run_restore(std::span<const std::string> arguments, Environment& environment) {
-  const Parsed parsed = restore::restore_command_line().parse(arguments, environment.files);
-  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
+int run_restore(Parsed& parsed, Environment& environment) {
   const auto text = restore::run_restore_command(parsed, environment);
   if (!text) return end_with(1, fmt::format("castellan restore: {}\n", text.error().message), environment);
   return end_with(0, *text, environment);

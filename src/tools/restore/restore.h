@@ -8,12 +8,12 @@
 
 #include <span>
 
+#include "tools/arguments/parsed.h"
 #include "tools/environment.h"
-#include "tools/manual.h"
 
 namespace castellan::cli {
 
-int run_restore(std::span<const std::string> arguments, Environment& environment);
-Manual restore_manual();
+int run_restore(Parsed& parsed, Environment& environment);
+ToolSpec restore_spec();
 
 }  // namespace castellan::cli

@@ -105,7 +105,7 @@ Result<void> check_nothing_is_missed(const Comparison& seen, std::ostream& out) 
 }  // namespace
 
 Result<void> take_over_bucket(const Parsed& parsed, Environment& environment) {
-  TRY(const auto node, FormattedNode::open(*parsed.value("--config"), environment));
+  TRY(const auto node, FormattedNode::open(*parsed.find("config"), environment));
   TRY(const auto settings, node.open_bucket(environment));
   const objects::Bucket bucket{*settings->store, settings->objects};
   doctor::Subject subject{environment, node.config_file, node.server};
@@ -128,9 +128,9 @@ Result<void> take_over_bucket(const Parsed& parsed, Environment& environment) {
   TRY(const Comparison seen, compare_with_bucket(bucket, subject, own, choice));
   environment.out << fmt::format("This is the cluster {} with the owner id {}.\n", node.cluster_id, own);
   print_owners(seen, bucket.settings.key_prefix, environment.out);
-  const bool discards = parsed.has("--discard-uploads");
+  const bool discards = parsed.has("discard-uploads");
   if (auto complete = check_nothing_is_missed(seen, environment.out); !complete && !discards) return complete;
-  if (!parsed.has("--yes")) return {};
+  if (!parsed.has("yes")) return {};
   TRY_VOID(objects::end_former_owners(bucket, seen.index, seen.former_owners, own));
   // A running owner may have uploaded since the first listing.
   if (!discards) {

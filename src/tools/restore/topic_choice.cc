@@ -53,8 +53,8 @@ std::string describe_owner(const objects::BucketIndex& index, TopicId id) {
                      words::printable(found->second.cluster_id), id, utc_time_text(found->second.written_ms));
 }
 
-TopicChoice::TopicChoice(const Parsed& parsed) : wanted_(parsed.values("--topic")) {
-  for (const std::string& list : parsed.values("--exclude-topics")) {
+TopicChoice::TopicChoice(const Parsed& parsed) : wanted_(parsed.values("topic")) {
+  for (const std::string& list : parsed.values("exclude-topics")) {
     for (const std::string_view given : words::split(list, ',')) excluded_.emplace_back(trimmed(given));
   }
 }

@@ -8,7 +8,7 @@
 #include <ostream>
 
 #include "remote/objects/survey/bucket_index.h"
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
 
 namespace castellan::cli::restore {
 

@@ -60,6 +60,58 @@ Result<image::ImagePtr> ClusterSource::next() {
   return present_.replay.next_offset() == before ? nullptr : image_of(present_);
 }
 
+Result<Offset> ClusterSource::rewind() {
+  past_ = {};
+  TRY(const auto log, quorum_->fetch({Offset{0}, Epoch{0}}, no_high_watermark, {}));
+  if (!log.snapshot) return Offset{0};
+  TRY_VOID(load_oldest_state(past_, log, no_offset_limit));
+  past_.high_watermark = std::max(log.snapshot->end_offset, past_.replay.next_offset() + 1);
+  return log.log_start;
+}
+
+Result<void> ClusterSource::walk(Cursor& cursor, bool follows,
+                                 const std::function<Result<bool>(const record::BatchView*)>& use) {
+  std::optional<Offset> goal;
+  snapshots_in_a_row_ = 0;
+  while (true) {
+    const auto batch = cursor.fetched.empty() ? std::nullopt : std::optional(record::BatchView(cursor.fetched.front()));
+    const bool is_committed = batch && batch->next_offset() <= cursor.high_watermark.value;
+    TRY(const bool goes_on, use(is_committed ? &*batch : nullptr));
+    if (!goes_on) return {};
+    if (is_committed) continue;
+    const Offset next = cursor.replay.next_offset();
+    if (!follows && goal && next >= *goal) return {};
+    const auto max_wait = !goal ? std::chrono::milliseconds(0) : batch ? wait_for_commit : wait_for_batch;
+    TRY(const Offset high_watermark, fetch(cursor, max_wait, no_offset_limit));
+    if (!goal && high_watermark > no_high_watermark) goal = high_watermark;
+    if (cursor.replay.next_offset() == next) continue;
+    warnings_ << fmt::format("The offsets {} to {} are missing: the controller has deleted them meanwhile.\n", next,
+                             cursor.replay.next_offset() - 1);
+  }
+}
+
+Result<void> ClusterSource::read_changes(history::ChangeFinder& finder, bool follows,
+                                         const std::function<bool()>& goes_on) {
+  TRY_VOID(walk(past_, follows, [&](const record::BatchView* batch) -> Result<bool> {
+    return batch != nullptr ? apply_one(past_, no_offset_limit, &finder) : goes_on();
+  }));
+  image_of(past_);
+  return {};
+}
+
+Result<Offset> ClusterSource::offset_at(WallTime time) {
+  TRY_VOID(rewind());
+  const Offset start = past_.replay.next_offset();
+  WallTime later;
+  TRY_VOID(walk(past_, false, [&](const record::BatchView* batch) -> Result<bool> {
+    if (batch == nullptr) return true;
+    later = WallTime{batch->max_timestamp()};
+    return later <= time ? apply_one(past_, no_offset_limit) : false;
+  }));
+  if (past_.replay.next_offset() > start || later <= time) return past_.replay.next_offset() - 1;
+  return mistake("the metadata log reaches back only to {}", history::time_text(later));
+}
+
 image::ImagePtr ClusterSource::image_of(Cursor& cursor) {
   if (const size_t skipped = cursor.replay.take_skipped(); skipped > 0) {
     warnings_ << fmt::format(
@@ -68,11 +120,11 @@ image::ImagePtr ClusterSource::image_of(Cursor& cursor) {
   return cursor.replay.image();
 }
 
-Result<bool> ClusterSource::apply_one(Cursor& cursor, Offset last) {
+Result<bool> ClusterSource::apply_one(Cursor& cursor, Offset last, history::ChangeFinder* finder) {
   if (cursor.fetched.empty() || cursor.replay.next_offset() > last) return false;
   const record::BatchView batch(cursor.fetched.front());
   if (batch.next_offset() > cursor.high_watermark.value) return false;
-  TRY_VOID(cursor.replay.add_log_batch(batch, last));
+  TRY_VOID(cursor.replay.add_log_batch(batch, last, finder));
   if (cursor.replay.next_offset().value == batch.next_offset()) cursor.fetched.pop_front();
   return true;
 }
@@ -152,7 +204,7 @@ Result<void> ClusterSource::load_oldest_state(Cursor& cursor, const QuorumReader
 }
 
 Result<bool> ClusterSource::load_snapshot(Cursor& cursor, QuorumReader::Snapshot snapshot) {
-  BatchReplay replay;
+  history::BatchReplay replay;
   Bytes unread;
   for (int64_t position = 0, size = 1; position < size;) {
     TRY(const auto piece, quorum_->fetch_snapshot(snapshot, position));
@@ -161,7 +213,8 @@ Result<bool> ClusterSource::load_snapshot(Cursor& cursor, QuorumReader::Snapshot
     size = piece->snapshot_size;
     position += static_cast<int64_t>(piece->bytes.size());
     unread.insert(unread.end(), piece->bytes.begin(), piece->bytes.end());
-    TRY(const size_t incomplete, for_each_batch(unread, std::bind_front(&BatchReplay::add_snapshot_batch, &replay)));
+    TRY(const size_t incomplete,
+        for_each_batch(unread, std::bind_front(&history::BatchReplay::add_snapshot_batch, &replay)));
     unread.erase(unread.begin(), unread.end() - static_cast<ptrdiff_t>(incomplete));
     if (position < size || !unread.empty()) continue;
     replay.end_snapshot(snapshot.end_offset, snapshot.epoch);

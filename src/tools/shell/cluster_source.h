@@ -9,7 +9,7 @@
 #include <deque>
 #include <iosfwd>
 
-#include "tools/shell/batch_replay.h"
+#include "metadata/history/batch_replay.h"
 #include "tools/shell/metadata_source.h"
 #include "tools/shell/quorum_reader.h"
 
@@ -23,13 +23,20 @@ class ClusterSource final : public MetadataSource {
 
   Result<image::ImagePtr> latest() override;
   Result<image::ImagePtr> at(Offset offset) override;
+  Result<Offset> offset_at(WallTime time) override;
   bool changes() const override { return true; }
   Result<image::ImagePtr> next() override;
+
+  // Goes to the start of the leader's log, and returns its offset.
+  Result<Offset> rewind();
+  // Shows the finder the committed batches from there on. `goes_on` is asked before each Fetch. A part that
+  // the leader has deleted meanwhile is reported as a warning.
+  Result<void> read_changes(history::ChangeFinder& finder, bool follows, const std::function<bool()>& goes_on);
 
  private:
   // A position in the log with its image.
   struct Cursor {
-    BatchReplay replay;
+    history::BatchReplay replay;
     std::deque<Bytes> fetched;  // whole batches that are not applied yet; those below the high watermark are committed
     Offset high_watermark{-1};
   };
@@ -37,8 +44,11 @@ class ClusterSource final : public MetadataSource {
   // One Fetch, and the snapshot that it names, unless that is beyond `last`. Returns the leader's high watermark, which
   // is negative when the response says nothing about the batches in `cursor`.
   Result<Offset> fetch(Cursor& cursor, std::chrono::milliseconds max_wait, Offset last);
+  // Calls `use` for each committed batch after the cursor, until it returns false. Without `follows` it also ends at
+  // the leader's present high watermark. `use` removes the batch, and gets null before each Fetch.
+  Result<void> walk(Cursor& cursor, bool follows, const std::function<Result<bool>(const record::BatchView*)>& use);
   // False when no committed batch is at hand.
-  static Result<bool> apply_one(Cursor& cursor, Offset last);
+  static Result<bool> apply_one(Cursor& cursor, Offset last, history::ChangeFinder* finder = nullptr);
   // Up to `last`, or to the leader's present high watermark if that is lower.
   Result<void> advance(Cursor& cursor, Offset last);
   // False when the leader does not have it (any more).

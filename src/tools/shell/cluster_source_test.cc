@@ -251,7 +251,7 @@ TEST(MetadataShellArguments, at_offset_and_diff_work_on_a_log_segment) {
   ASSERT_TRUE(files.replace_file("/d/m/x.log", batch_at(5, 1, {topic("a"), retention("a", "1"), topic("b")})));
   const auto run = [&](std::vector<std::string> words) {
     words.insert(words.begin(), {"-s", "/d/m/x.log"});
-    const Output output = output_of(run_metadata_shell, files, words);
+    const Output output = output_of("metadata-shell", files, words);
     EXPECT_EQ(output.code, output.err.empty() ? 0 : 1);
     return output.out + output.err;
   };
@@ -274,7 +274,7 @@ TEST(MetadataShellArguments, that_contradict_each_other_are_refused) {
       {{"-C", "1@localhost"}, "localhost is no address"},
       {{"-C", "localhost:1", "--command-config", "/missing"}, "/missing"}};
   for (const auto& [arguments, message] : cases) {
-    const Output output = output_of(run_metadata_shell, files, arguments);
+    const Output output = output_of("metadata-shell", files, arguments);
     EXPECT_EQ(output.code, 1) << message;
     EXPECT_TRUE(output.err.contains(message)) << output.err;
   }

@@ -5,9 +5,9 @@
 
 #include <ostream>
 
+#include "metadata/history/batch_replay.h"
 #include "tools/dump_log/batch_file.h"
 #include "tools/exceptions.h"
-#include "tools/shell/batch_replay.h"
 
 namespace castellan::cli {
 
@@ -25,6 +25,21 @@ class FileSource final : public MetadataSource {
     return whole_;
   }
   Result<image::ImagePtr> at(Offset offset) override { return named(read(offset)); }
+  Result<Offset> offset_at(WallTime time) override {
+    TRY(BatchFile file, BatchFile::open(files_, path_));
+    std::optional<Offset> last;
+    for (uint64_t position = 0;;) {
+      TRY(const auto bytes, file.at(position, file.size()));
+      if (!bytes || bytes->size() < record::batch_header_size) break;
+      const record::BatchView batch(*bytes);
+      if (batch.max_timestamp() > time.milliseconds) break;
+      last = Offset{batch.next_offset() - 1};
+      position += bytes->size();
+    }
+    if (!last) return mistake("{} has no record from {} or before", path_, history::time_text(time));
+    return *last;
+  }
+
   bool changes() const override { return false; }
   Result<image::ImagePtr> next() override {
     return mistake("a file does not change: watch needs --controllers or --bootstrap-controller");
@@ -38,7 +53,7 @@ class FileSource final : public MetadataSource {
 
   Result<image::ImagePtr> read(std::optional<Offset> last) {
     TRY(BatchFile file, BatchFile::open(files_, path_));
-    BatchReplay replay;
+    history::BatchReplay replay;
     bool is_snapshot = false;
     for (uint64_t position = 0; !last || replay.next_offset() <= *last;) {
       TRY(const auto bytes, file.at(position, file.size()));
@@ -48,7 +63,7 @@ class FileSource final : public MetadataSource {
       if (bytes->size() < record::batch_header_size) return mistake("the batch at position {} is damaged", position);
       const record::BatchView batch(*bytes);
       if (position == 0) {
-        is_snapshot = is_snapshot_header(batch);
+        is_snapshot = history::is_snapshot_header(batch);
         if (last && is_snapshot) return mistake("a snapshot has no earlier offsets: use a log segment or the cluster");
         if (last && last->value < batch.base_offset())
           return mistake("offset {} is not in it: it begins at offset {}", *last, batch.base_offset());

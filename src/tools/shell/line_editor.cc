@@ -28,7 +28,7 @@ struct Libedit {
   decltype(&el_insertstr) insert;
   decltype(&history_init) init_history;
   decltype(&history_end) end_history;
-  decltype(&history) use_history;
+  decltype(&::history) use_history;
 };
 
 Result<Libedit> load_libedit() {

@@ -18,14 +18,13 @@
 #include "tools/shell/shell_arguments.h"
 #include "tools/shell/shell_session.h"
 #include "tools/terminal.h"
-#include "tools/own_name.h"
 #include "tools/tools.h"
 
 namespace castellan::cli {
 namespace {
 
 constexpr const char* shell_usage =
-    "usage: kafka-metadata-shell [-h] [--json] (--snapshot SNAPSHOT | --controllers CONTROLLERS [--config CONFIG]) [--at-offset OFFSET] [command ...]\n";
+    "usage: kafka-metadata-shell [-h] [--json] (--snapshot SNAPSHOT | --controllers CONTROLLERS [--config CONFIG]) [--at-offset OFFSET] [command ...]";
 constexpr const char* shell_prompt = ">> ";
 
 // On a terminal Ctrl-C ends the line or the command, not the shell.
@@ -44,7 +43,7 @@ Result<std::unique_ptr<MetadataSource>> open_metadata_source(const ShellArgument
   if (!arguments.config.empty()) {
     TRY(properties, read_properties(arguments.config, environment.files));
   }
-  TRY(auto options, cluster_options("--controllers", arguments.controllers, properties, "kafka-metadata-shell"));
+  TRY(auto options, cluster_options("--controllers", arguments.controllers, properties, "kafka-metadata-shell", environment.reporter->is_native()));
   return std::make_unique<ClusterSource>(make_quorum_reader(std::move(options), is_shell_interrupted), environment.err);
 }
 
@@ -91,32 +90,43 @@ int talk(ShellSession& session, Environment& environment) {
     shell_interrupted = 0;
     if (!line) break;
   }
+  if (!editor && session.shell().has_refused()) environment.reporter->note_failure();
   return editor ? 0 : exit_code;
 }
 
 }  // namespace
 
-Manual metadata_shell_manual() {
-  return {"Browses the metadata of a running cluster, a snapshot (.checkpoint) or a segment of the metadata log.\nRuns one command (ls, cat, tree, find, diff or watch). Without a command, it starts an interactive shell.",
-          {{.entries = {{"--snapshot", "-s", "SNAPSHOT", "The snapshot or log segment to read."},
-                        {"--controllers", "-C", "CONTROLLERS", "The controllers of a running cluster: id@host:port,... or host:port,..."},
-                        {"--bootstrap-controller", "", "CONTROLLERS", "The same as --controllers."},
-                        {"--config", "-c", "CONFIG", "A file with client properties for the connection to the controllers."},
-                        {"--command-config", "", "CONFIG", "The same as --config."},
-                        {"--at-offset", "", "OFFSET", "Shows the metadata as it was after the record at this offset."},
-                        {"--json", "", "", "Prints the result as one JSON array."}},
-            .positional = "[command ...]"}}};
+ToolSpec metadata_shell_spec() {
+  return {.program = "kafka-metadata-shell",
+          .purpose = "Browses the metadata of a running cluster, a snapshot (.checkpoint) or a segment of the metadata log.\nRuns one command (ls, cat, tree, find, diff or watch). Without a command, it starts an interactive shell.",
+          .dialect = Dialect::shell,
+          .commands = {{.options = {{.name = "--snapshot", .short_name = "-s", .value = "SNAPSHOT", .help = "The snapshot or log segment to read."},
+                                    {.name = "--controllers", .short_name = "-C", .value = "CONTROLLERS", .help = "The controllers of a running cluster: id@host:port,... or host:port,..."},
+                                    {.name = "--bootstrap-controller", .value = "CONTROLLERS", .help = "The same as --controllers."},
+                                    {.name = "--config", .short_name = "-c", .value = "CONFIG", .help = "A file with client properties for the connection to the controllers."},
+                                    {.name = "--command-config", .value = "CONFIG", .help = "The same as --config."},
+                                    {.name = "--at-offset", .value = "OFFSET", .help = "Shows the metadata as it was after the record at this offset."},
+                                    {.name = "--at", .value = "TIME", .help = "Shows the metadata as it was at this time, such as 2026-01-31T12:00, or 1d for a day ago.", .is_own = true},
+                                    {.name = "--json", .help = "Prints the result as one JSON array."},
+                                    {.name = "--help", .short_name = "-h", .help = "Shows the help."}},
+                        .positional = "[command ...]",
+                        .words = Command::Words::later_unknown}},
+          .script = {.usage = shell_usage, .names_mistakes = true},
+          .native = {.takes_address = never, .takes_client_file = never, .examples = {{"List the topics in the metadata of a running cluster",
+                     "castellan metadata-shell --controllers localhost:9093 ls /image/topics/byName"}}}};
 }
 
-int run_metadata_shell(std::span<const std::string> given, Environment& environment) {
+int run_metadata_shell(Parsed& parsed, Environment& environment) {
   on_interrupt_say("Nothing was changed.");
-  const auto arguments = parse_shell_arguments(given);
-  const std::string help = shell_usage + entries_text(metadata_shell_manual());
-  if (!arguments && has_own_name()) return end_with(1, note_usage_error(arguments.error().message) + "\n", environment);
-  if (!arguments) return end_with(1, fmt::format("{}\nError: {}\n", help, arguments.error().message), environment);
-  if (arguments->help) return end_with(0, help, environment);
+  auto arguments = read_shell_arguments(parsed, environment.clock.wall());
+  if (!arguments) return end_with(1, parsed.usage(arguments.error().message).error().message + "\n", environment);
   const auto source = open_metadata_source(*arguments, environment);
   if (!source) return report_shell_error(source.error(), environment);
+  if (arguments->at_time) {
+    const auto offset = (*source)->offset_at(*arguments->at_time);
+    if (!offset) return report_shell_error(offset.error(), environment);
+    arguments->at_offset = *offset;
+  }
   const bool interactive = arguments->command.empty() && !arguments->json;
   ShellSession session(**source, environment.out, environment.err,
                        {.at_offset = arguments->at_offset,
@@ -128,6 +138,7 @@ int run_metadata_shell(std::span<const std::string> given, Environment& environm
   if (done && !arguments->json) done = session.run(arguments->command);
   if (!done) return report_shell_error(done.error(), environment);
   if (interactive) return talk(session, environment);
+  if (session.shell().has_refused()) environment.reporter->note_failure();
   if (!arguments->json) return 0;
   const auto rows = session.shell().as_json(arguments->command);
   return end_with(rows ? 0 : 1, (rows ? rows->text() : rows.error().message) + "\n", environment);

@@ -19,6 +19,8 @@ class MetadataSource {
   virtual Result<image::ImagePtr> latest() = 0;
   // After the record at `offset`. The error says which offsets there are.
   virtual Result<image::ImagePtr> at(Offset offset) = 0;
+  // Returns the last offset that was written at or before that time. The error says how far back the log reaches.
+  virtual Result<Offset> offset_at(WallTime time) = 0;
   virtual bool changes() const = 0;
   // One batch later than the last result of latest() or next(). Null if none was committed within a moment.
   virtual Result<image::ImagePtr> next() = 0;

@@ -89,11 +89,13 @@ void Shell::run(std::vector<std::string> words) {
     if (command.name.starts_with(name)) longer = command.name;
     if (command.name != name) continue;
     const size_t arguments = words.size() - 1;
+    has_refused_ |= arguments < command.least || arguments > command.most;
     if (arguments < command.least) out_ << "too few arguments\n";
     else if (arguments > command.most) out_ << fmt::format("unrecognized arguments: '{}'\n", words[command.most + 1]);
     else if (!command.reads_tree || !hooks.before_reading || hooks.before_reading()) (this->*command.run)(std::span(words).subspan(1));
     return;
   }
+  has_refused_ = true;
   if (!longer.empty()) out_ << fmt::format("invalid choice: '{}': did you mean '{}'?\n", name, longer);
   else out_ << fmt::format("invalid choice: '{}' (choose from '{}')\n", name, fmt::join(names, "', '"));
 }
@@ -101,7 +103,7 @@ void Shell::run(std::vector<std::string> words) {
 Result<Json> Shell::as_json(std::span<const std::string> words) const {
   const std::string name = words.empty() ? "" : words.front();
   const bool texts = name == "cat" || name == "tree";
-  if (!texts && name != "find" && name != "ls") return mistake("--json goes with one of the commands cat, find, ls and tree");
+  if (!texts && name != "find" && name != "ls") return mistake("json goes with one of the commands cat, find, ls and tree");
   const size_t depth = name == "cat" ? 0 : name == "ls" ? 1 : any_number;
   Json rows = Json::array();
   for (const std::string& target : here_or(words.subspan(1))) {

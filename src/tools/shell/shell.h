@@ -33,6 +33,8 @@ class Shell {
   // One line of a user; it goes into the history.
   void run_line(const std::string& line);
   bool ended() const { return ended_; }
+  // Returns whether a command was unknown, or had a wrong number of arguments.
+  bool has_refused() const { return has_refused_; }
   // The working directory keeps its path.
   void set_root(ShellNode root) { root_ = std::move(root); }
   // The parts of the path, without "." and "..".
@@ -93,6 +95,7 @@ class Shell {
   std::vector<std::string> directory_;  // the parts of the working directory's path
   std::vector<std::string> history_;
   bool ended_ = false;
+  bool has_refused_ = false;
 };
 
 }  // namespace castellan::cli

@@ -13,21 +13,23 @@
 
 #include "common/base/ids.h"
 #include "common/base/result.h"
+#include "common/base/time.h"
+#include "tools/arguments/parsed.h"
 
 namespace castellan::cli {
 
 struct ShellArguments {
-  // One of these two is set, unless help is.
+  // One of these two is set.
   std::string snapshot;
   std::string controllers;  // "host:port,...", without the ids of a voter list
 
   std::string config;
   std::optional<Offset> at_offset;
+  std::optional<WallTime> at_time;
   std::vector<std::string> command;
   bool json = false;
-  bool help = false;
 };
 
-Result<ShellArguments> parse_shell_arguments(std::span<const std::string> given);
+Result<ShellArguments> read_shell_arguments(const Parsed& parsed, WallTime now);
 
 }  // namespace castellan::cli

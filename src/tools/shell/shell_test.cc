@@ -126,7 +126,7 @@ TEST_F(ShellTest, remembers_lines_until_it_is_left) {
 
 // --- the tool
 
-Output run_on(io::FileSystem& files, const std::vector<std::string>& arguments) { return output_of(run_metadata_shell, files, arguments); }
+Output run_on(io::FileSystem& files, const std::vector<std::string>& arguments) { return output_of("metadata-shell", files, arguments); }
 
 const std::string snapshot = std::string(CASTELLAN_SOURCE_DIR) + "/test/golden/real/controller/__cluster_metadata-0/00000000000000000172-0000000001.checkpoint";
 

@@ -37,38 +37,38 @@ std::string with_directory_id(const std::string& entry, std::string_view cluster
 Result<std::optional<std::string>> release_version_of(const Parsed& parsed, bool unstable_versions_enabled) {
   std::optional<image::MetadataVersion> chosen;
   std::string chosen_by;
-  if (!parsed.has("--release-software") && !parsed.has("--metadata-version")) return parsed.value("--release-version");
-  for (const OptionName option : OptionNames{"--release-version", "--release-software", "--metadata-version"}) {
-    const auto text = parsed.value(option);
+  if (!parsed.has("release-software") && !parsed.has("metadata-version")) return parsed.find("release-version");
+  for (const FlagName option : FlagNames{"release-version", "release-software", "metadata-version"}) {
+    const auto text = parsed.find(option);
     if (!text) continue;
-    const auto level = option == "--metadata-version" ? parse_number<int16_t>(*text) : std::nullopt;
+    const auto level = option == "metadata-version" ? parse_number<int16_t>(*text) : std::nullopt;
     TRY(const auto version, level ? image::MetadataVersion::from_level(*level)
                                   : image::MetadataVersion::parse(*text, unstable_versions_enabled));
     if (chosen && *chosen != version) {
-      return fail(ErrorCode::INVALID_CONFIG, "{} means {}, but {} {} means {}. Give one of them.", chosen_by,
+      return fail(ErrorCode::INVALID_CONFIG, "{} means {}, but --{} {} means {}. Give one of them.", chosen_by,
                   chosen->name(), option, *text, version.name());
     }
     chosen = version;
-    chosen_by = fmt::format("{} {}", option, *text);
+    chosen_by = fmt::format("--{} {}", option, *text);
   }
   return std::string(chosen->name());
 }
 
 Result<std::optional<InitialVoters>> initial_voters_of(const Parsed& parsed) {
   std::optional<InitialVoters> voters;
-  if (const auto text = parsed.value("--initial-controllers")) {
+  if (const auto text = parsed.find("initial-controllers")) {
     TRY(voters, parse_initial_voters(*text));
   }
-  const auto alias = parsed.value("--controller-quorum-voters");
+  const auto alias = parsed.find("controller-quorum-voters");
   if (!alias) return voters;
-  for (const OptionName other : OptionNames{"--standalone", "--no-initial-controllers"}) {
+  for (const FlagName other : FlagNames{"standalone", "no-initial-controllers"}) {
     if (parsed.has(other))
-      return fail(ErrorCode::INVALID_CONFIG, "--controller-quorum-voters is not allowed with {}. Give one of them.",
+      return fail(ErrorCode::INVALID_CONFIG, "--controller-quorum-voters is not allowed with --{}. Give one of them.",
                   other);
   }
   std::string entries;
   for (const std::string& entry : config::split_list(*alias))
-    entries += with_directory_id(entry, *parsed.value("--cluster-id")) + ",";
+    entries += with_directory_id(entry, *parsed.find("cluster-id")) + ",";
   TRY(auto alias_voters, parse_initial_voters(entries));
   if (voters && *voters != alias_voters)
     return fail(ErrorCode::INVALID_CONFIG,

@@ -7,7 +7,7 @@
 
 #pragma once
 
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
 #include "tools/storage/voters.h"
 
 namespace castellan::cli {

@@ -6,11 +6,10 @@
 
 #include <ostream>
 
-#include "tools/command_line.h"
+#include "tools/arguments/parsed.h"
 #include "tools/directory_spelling.h"
 #include "tools/feature_lookup.h"
 #include "tools/input_file.h"
-#include "tools/own_name.h"
 #include "tools/storage/adopt.h"
 #include "tools/storage/aliases.h"
 #include "tools/storage/format.h"
@@ -22,47 +21,6 @@
 
 namespace castellan::cli {
 namespace {
-
-CommandLine storage_command_line(bool has_adopt) {
-  using Kind = Option::Kind;
-  const Option config{"--config", "-c", Kind::value, true, 0, "The node's configuration file."};
-  const int voters = 1;
-  std::vector<Command> commands =
-      {{"info", "Shows the state of the node's log directories.", {config, json_option}},
-       {"format",
-        "Formats the node's log directories.",
-        {config,
-         {"--cluster-id", "-t", Kind::value, true, 0, "The cluster id. All nodes of a cluster need the same id."},
-         {"--add-scram", "-S", Kind::repeated, false, 0, "An initial SCRAM credential, such as 'SCRAM-SHA-256=[name=alice,password=alice-secret]'."},
-         {"--ignore-formatted", "-g", Kind::flag, false, 0, "Skips directories that are already formatted, instead of failing."},
-         {"--release-version", "-r", Kind::value, false, 0, "The release that sets the initial feature levels. Minimum: 3.3-IV3. Default: 4.4-IV2."},
-         {"--feature", "-f", Kind::repeated, false, 0, "The initial level of one feature, as feature=level."},
-         {"--standalone", "-s", Kind::flag, false, voters, "Makes this controller the only voter of a dynamic quorum."},
-         {"--no-initial-controllers", "-N", Kind::flag, false, voters, "Formats a node that will join an existing dynamic quorum."},
-         {"--initial-controllers", "-I", Kind::value, false, voters, "The initial voters of a dynamic quorum, each as id@hostname:port:directory. Give the same list on every node."},
-         alias_option("--metadata-version", Kind::value, "The same as --release-version. Also accepts the number of a level."),
-         alias_option("--release-software", Kind::value, "The same as --release-version."),
-         alias_option("--controller-quorum-voters", Kind::value, "The same as --initial-controllers, but the directory ids are optional.")}},
-       {"version-mapping",
-        "Shows the feature levels of a release.",
-        {{"--release-version", "-r", Kind::value, false, 0, "The release to show. Minimum: 3.3-IV3. Default: 4.4-IV2."}}},
-       {"feature-dependencies",
-        "Shows which other feature levels a feature level requires.",
-        {{"--feature", "-f", Kind::repeated, true, 0, "A feature and its level, as feature=level."}}},
-       {"random-uuid", "Prints a random UUID, for use as a cluster id or directory id.", {}}};
-  if (has_adopt) {
-    commands.push_back(
-        {.name = "adopt",
-         .help = "Makes stray folders the replicas of a stopped broker again. A folder in their way becomes a stray.",
-         .options = {config,
-                     {.name = "--all", .help = "Adopts each stray that is the only one for a replica without records."},
-                     {.name = "--dry-run", .help = "Shows what would happen, and changes nothing."}},
-         .positional = "STRAY",
-         .positional_help = "A folder such as /var/lib/kafka/orders-0.HEX-stray. Give one or more, or --all.",
-         .instead_of_positional = "--all"});
-  }
-  return CommandLine("kafka-storage", "Formats and inspects the log directories of a node.", std::move(commands));
-}
 
 Result<config::ServerConfig> read_server_config(const std::string& path, Environment& environment) {
   TRY(auto properties, read_properties(path, environment.files));
@@ -81,62 +39,99 @@ Result<InitialVoters> standalone_voters(const config::ServerConfig& server, io::
 }
 
 Result<void> format(const Parsed& parsed, Environment& environment) {
-  TRY(auto server, read_server_config(*parsed.value("--config"), environment));
+  TRY(auto server, read_server_config(*parsed.find("config"), environment));
   const bool static_quorum = !server.static_voters.empty();
   FormatRequest request;
   const bool unstable = server.values.boolean("unstable.feature.versions.enable");
   TRY(const auto release_version, release_version_of(parsed, unstable));
   TRY(request.features, choose_features({.release_version = release_version,
-                                         .features = parsed.values("--feature"),
+                                         .features = parsed.values("feature"),
                                          .dynamic_quorum = !static_quorum,
                                          .unstable_versions_enabled = unstable}));
-  const bool initial_controllers = parsed.has("--initial-controllers") || parsed.has("--controller-quorum-voters");
-  if (static_quorum && (initial_controllers || parsed.has("--standalone"))) {
+  const bool initial_controllers = parsed.has("initial-controllers") || parsed.has("controller-quorum-voters");
+  if (static_quorum && (initial_controllers || parsed.has("standalone"))) {
     return fail(ErrorCode::INVALID_CONFIG, "You cannot specify controller.quorum.voters and format the node with --initial-controllers or --standalone. If you want to use "
                 "dynamic quorum, please remove controller.quorum.voters and specify controller.quorum.bootstrap.servers instead.");
   }
   if (initial_controllers) {
     TRY(request.initial_voters, initial_voters_of(parsed));
-  } else if (parsed.has("--standalone")) {
+  } else if (parsed.has("standalone")) {
     TRY(request.initial_voters, standalone_voters(server, environment.entropy));
-  } else if (!static_quorum && server.is_controller && !parsed.has("--no-initial-controllers")) {
+  } else if (!static_quorum && server.is_controller && !parsed.has("no-initial-controllers")) {
     return fail(ErrorCode::INVALID_CONFIG, "Because controller.quorum.voters is not set on this controller, you must specify one of the following: --standalone, "
                 "--initial-controllers, or --no-initial-controllers.");
   }
-  request.cluster_id = *parsed.value("--cluster-id");
+  request.cluster_id = *parsed.find("cluster-id");
   request.node_id = server.node_id;
   request.directories = server.all_directories();
   request.metadata_directory = server.metadata_log_dir;
   request.is_controller = server.is_controller;
   request.controller_listener_name = server.controller_listener_names.front();
   for (char& c : request.controller_listener_name) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
-  request.scram = parsed.values("--add-scram");
-  request.ignore_formatted = parsed.has("--ignore-formatted");
+  request.scram = parsed.values("add-scram");
+  request.ignore_formatted = parsed.has("ignore-formatted");
   return format_storage(request, environment);
 }
 
 Result<int> adopt(const Parsed& parsed, Environment& environment) {
   on_interrupt_say("The same command completes the adoption.");
-  TRY(const auto server, read_server_config(*parsed.value("--config"), environment));
-  return adopt_strays(server, {parsed.positionals, parsed.has("--dry-run")}, environment);
+  TRY(const auto server, read_server_config(*parsed.find("config"), environment));
+  return adopt_strays(server, {parsed.positionals, parsed.has("dry-run")}, environment);
 }
 
 }  // namespace
 
-Manual storage_manual() {
-  Manual manual = storage_command_line(true).manual();
-  manual.sections.back().is_own = true;
-  return manual;
+ToolSpec storage_spec() {
+  const Option config{.name = "--config", .short_name = "-c", .value = "CONFIG", .required = true, .help = "The node's configuration file."};
+  const int voters = 1;
+  std::vector<Command> commands =
+      {{"info", "Shows the state of the node's log directories.", {config, json_option}},
+       {"format",
+        "Formats the node's log directories.",
+        {config,
+         {.name = "--cluster-id", .short_name = "-t", .value = "CLUSTER_ID", .required = true, .help = "The cluster id. All nodes of a cluster need the same id."},
+         {.name = "--add-scram", .short_name = "-S", .value = "ADD_SCRAM", .repeated = true, .help = "An initial SCRAM credential, such as 'SCRAM-SHA-256=[name=alice,password=alice-secret]'."},
+         {.name = "--ignore-formatted", .short_name = "-g", .help = "Skips directories that are already formatted, instead of failing."},
+         {.name = "--release-version", .short_name = "-r", .value = "RELEASE_VERSION", .help = "The release that sets the initial feature levels. Minimum: 3.3-IV3. Default: 4.4-IV2."},
+         {.name = "--feature", .short_name = "-f", .value = "FEATURE", .repeated = true, .help = "The initial level of one feature, as feature=level."},
+         {.name = "--standalone", .short_name = "-s", .exclusive_group = voters, .help = "Makes this controller the only voter of a dynamic quorum."},
+         {.name = "--no-initial-controllers", .short_name = "-N", .exclusive_group = voters, .help = "Formats a node that will join an existing dynamic quorum."},
+         {.name = "--initial-controllers", .short_name = "-I", .value = "INITIAL_CONTROLLERS", .exclusive_group = voters, .help = "The initial voters of a dynamic quorum, each as id@hostname:port:directory. Give the same list on every node."},
+         {.name = "--metadata-version", .value = "METADATA_VERSION", .help = "The same as --release-version. Also accepts the number of a level.", .is_alias = true},
+         {.name = "--release-software", .value = "RELEASE_SOFTWARE", .help = "The same as --release-version.", .is_alias = true},
+         {.name = "--controller-quorum-voters", .value = "CONTROLLER_QUORUM_VOTERS", .help = "The same as --initial-controllers, but the directory ids are optional.", .is_alias = true}}},
+       {"version-mapping",
+        "Shows the feature levels of a release.",
+        {{.name = "--release-version", .short_name = "-r", .value = "RELEASE_VERSION", .help = "The release to show. Minimum: 3.3-IV3. Default: 4.4-IV2."}}},
+       {"feature-dependencies",
+        "Shows which other feature levels a feature level requires.",
+        {{.name = "--feature", .short_name = "-f", .value = "FEATURE", .required = true, .repeated = true, .help = "A feature and its level, as feature=level."}}},
+       {"random-uuid", "Prints a random UUID, for use as a cluster id or directory id.", {}}};
+    commands.push_back(
+        {.name = "adopt",
+         .help = "Makes stray folders the replicas of a stopped broker again. A folder in their way becomes a stray.",
+         .options = {config,
+                     {.name = "--all", .help = "Adopts each stray that is the only one for a replica without records."},
+                     {.name = "--dry-run", .help = "Shows what would happen, and changes nothing."}},
+         .positional = "STRAY",
+         .positional_help = "A folder such as /var/lib/kafka/orders-0.HEX-stray. Give one or more, or --all.",
+         .instead_of_positional = "--all", .is_own = true});
+  return {.program = "kafka-storage", .purpose = "Formats and inspects the log directories of a node.", .commands = std::move(commands), .native = {.examples =
+           {{"Format the only node of a new cluster",
+             "castellan storage format -c server.properties --standalone -t \"$(castellan storage random-uuid)\""},
+            {"Show the state of a node's directories", "castellan storage info -c server.properties"},
+            {"Show which strays of a stopped broker would become its replicas again",
+             "castellan storage adopt -c server.properties --all --dry-run"},
+            {"Adopt them, after a start with the wrong metadata log",
+             "castellan storage adopt -c server.properties --all"}}}};
 }
 
-int run_storage(std::span<const std::string> arguments, Environment& environment) {
+int run_storage(Parsed& parsed, Environment& environment) {
   on_interrupt_say("Directories that are formatted stay so; format --ignore-formatted does the rest.");
-  const Parsed parsed = storage_command_line(has_own_name()).parse(arguments, environment.files);
-  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
   Result<void> done;
   if (parsed.command == "info") {
-    auto server = read_server_config(*parsed.value("--config"), environment);
-    if (server) return print_storage_info(server->all_directories(), environment, parsed.has("--json"));
+    auto server = read_server_config(*parsed.find("config"), environment);
+    if (server) return print_storage_info(server->all_directories(), environment, parsed.has("json"));
     done = unexpected(server.error());
   } else if (parsed.command == "format") {
     done = format(parsed, environment);
@@ -145,9 +140,9 @@ int run_storage(std::span<const std::string> arguments, Environment& environment
     if (exit_code) return *exit_code;
     done = unexpected(exit_code.error());
   } else if (parsed.command == "version-mapping") {
-    done = print_version_mapping(parsed.value("--release-version"), environment.out);
+    done = print_version_mapping(parsed.find("release-version"), environment.out);
   } else if (parsed.command == "feature-dependencies") {
-    done = print_feature_dependencies(parsed.values("--feature"), environment.out);
+    done = print_feature_dependencies(parsed.values("feature"), environment.out);
   } else {
     environment.out << random_uuid(environment.entropy).text() << "\n";
   }

@@ -53,7 +53,7 @@ class Storage : public testing::Test {
     out.str("");
     err.str("");
     Environment environment{files, clock, entropy, out, err};
-    return run_storage(arguments, environment);
+    return run_tool("storage", arguments, environment);
   }
   int format(std::vector<std::string> more = {"-s"}) {
     std::vector<std::string> arguments{"format", "-t", "cluster", "-c", "/conf/server.properties"};
@@ -177,12 +177,12 @@ TEST_F(Storage, after_a_power_cut_at_any_step_it_can_be_completed) {
     });
     Environment environment{disk, clock, entropy, out, err};
     std::vector<std::string> arguments{"format", "-t", "cluster", "-c", "/conf/server.properties", "-s", "-g"};
-    run_storage(arguments, environment);
+    run_tool("storage", arguments, environment);
     disk.fail_when(nullptr);
     Prng random(cut);
     disk.crash(&random);
     static_cast<void>(disk.make_directories("/d"));
-    ASSERT_EQ(run_storage(arguments, environment), 0) << cut << ": " << err.str();
+    ASSERT_EQ(run_tool("storage", arguments, environment), 0) << cut << ": " << err.str();
     auto reader = log::SnapshotReader::open(disk, "/d/a/__cluster_metadata-0", log::bootstrap_snapshot);
     ASSERT_TRUE(reader.has_value() && (*reader)->check()) << cut;
   }

@@ -10,8 +10,10 @@
 #include <span>
 
 #include "common/base/words.h"
+#include "common/config/mask_secrets.h"
+#include "tools/arguments/connection_defaults.h"
 #include "tools/usage/default_address.h"
-#include "tools/usage/scanned_line.h"
+#include "tools/usage/suggestions.h"
 
 namespace castellan::cli::usage {
 namespace {
@@ -56,25 +58,15 @@ std::string examples_text(std::span<const Example> examples) {
   return text;
 }
 
-HelpRow option_row(const Manual::Entry& entry) {
-  std::string term = entry.short_name.empty() ? entry.name : entry.short_name + ", " + entry.name;
-  if (!entry.value.empty()) term += entry.is_value_optional ? " [" + entry.value + "]" : " <" + entry.value + ">";
-  return {term, entry.is_required ? "REQUIRED: " + entry.help : entry.help};
-}
-
-bool is_connection_option(const Manual::Entry& entry) {
-  return entry.name.starts_with("--bootstrap-") || entry.name == "--command-config";
-}
-
-bool has_option(const Manual& manual, const Manual::Section* section, std::string_view name) {
-  return std::ranges::any_of(options_of(manual, section), [&](const auto* entry) { return entry->name == name; });
+HelpRow option_row(const ToolSpec& spec, const Option& option) {
+  const std::string_view short_name = short_name_of(spec, option, Dialect::native);
+  std::string term = fmt::format("{}{}{}", short_name, short_name.empty() ? "" : ", ", option.name);
+  if (option.takes_value())
+    term += fmt::format(fmt::runtime(option.value_optional ? " [{}]" : " <{}>"), option.shown_value());
+  return {term, option_help(option)};
 }
 
 bool is_never(const Condition& condition) { return condition.words.empty() && condition.holds_if_present; }
-
-bool reads_address_variable(const CatalogEntry& entry, const Manual& manual, const Manual::Section* section) {
-  return !is_never(entry.takes_address) && has_option(manual, section, entry.address_option);
-}
 
 HelpRow address_row(std::string_view option) {
   return {address_variable, fmt::format("The default for {}. Without both, it is {}.", option, default_address)};
@@ -82,29 +74,36 @@ HelpRow address_row(std::string_view option) {
 
 HelpRow client_file_row() { return {client_file_variable, "The default for --command-config."}; }
 
-std::string usage_line(const Tool& tool, const Manual& manual, const Manual::Section* section) {
+std::string usage_line(const Tool& tool, const ToolSpec& spec, const Command* command) {
   std::string line = fmt::format("usage: castellan {}", tool.name);
-  if (section && !section->command.empty()) {
-    line += " " + section->command;
-  } else if (const auto commands = command_names(manual); !commands.empty()) {
+  if (command != nullptr && !command->name.empty()) {
+    line += fmt::format(" {}", command->name);
+  } else if (const auto commands = command_names(spec); !commands.empty()) {
     line += fmt::format(" {{{}}}", fmt::join(commands, ","));
   }
-  line += plain_argument_shape(tool) + " [OPTION...]";
-  if (section && !section->positional.empty()) line += " " + section->positional;
+  line += plain_argument_shape(spec) + " [OPTION...]";
+  if (command != nullptr && !command->positional.empty()) line += fmt::format(" {}", command->positional);
   return line + "\n";
+}
+
+std::vector<Example> examples_of(const Tool& tool, const ToolSpec& spec, const Command* command) {
+  std::vector<Example> examples = spec.native.examples;
+  if (command == nullptr || command->name.empty()) return examples;
+  const std::string start = fmt::format("castellan {} {} ", tool.name, command->name);
+  std::erase_if(examples, [&](const Example& one) { return !fmt::format("{} ", one.command).contains(start); });
+  return examples;
 }
 
 }  // namespace
 
 std::string program_help() {
   std::string text = "usage: castellan COMMAND [ARGUMENT...]\n\nCastellan is a Kafka server and its tools.\n";
-  text += wrap(std::string(catalog_entry("dev").note), 0);
-  for (const ToolGroup& group : tool_groups()) {
+  text += wrap(std::string(dev_spec().native.note), 0);
+  for (const auto& [title, members] : tools_by_title()) {
     std::vector<HelpRow> rows;
-    rows.reserve(group.entries.size());
-    for (const CatalogEntry& entry : group.entries)
-      rows.push_back({std::string(entry.tool), std::string(find_tool(entry.tool)->summary)});
-    text += table_text(group.title, rows);
+    rows.reserve(members.size());
+    for (const Tool* tool : members) rows.push_back({std::string(tool->name), std::string(tool->summary)});
+    text += table_text(title, rows);
   }
   const HelpRow about[] = {{"help", "Show the options and examples of a command: castellan help topics"},
                            {"version", "Print the version"},
@@ -114,60 +113,93 @@ std::string program_help() {
   return text + examples_text(first_examples());
 }
 
-std::string tool_help(const Tool& tool, const Manual& manual, const Manual::Section* section) {
-  if (!section && manual.sections.front().command.empty()) section = &manual.sections.front();
-  const bool is_subcommand = section && !section->command.empty();
+std::string tool_help(const Tool& tool, const ToolSpec& spec, const Command* command) {
+  if (command == nullptr) command = spec.only_command();
   std::vector<HelpRow> commands, arguments, options, connection;
-  for (const Manual::Section& each : manual.sections) {
-    if (!section) commands.push_back({each.command, each.help});
+  if (command == nullptr) {
+    for (const Command& each : spec.commands) commands.push_back({std::string(each.name), std::string(each.help)});
+  } else if (!command->positional_help.empty()) {
+    arguments.push_back({std::string(command->positional), std::string(command->positional_help)});
   }
-  if (section && !section->positional_help.empty())
-    arguments.push_back({section->positional, section->positional_help});
-  if (const PlainArgument& plain = catalog_entry(tool.name).plain_argument; !plain.name.empty())
+  if (const PlainArgument& plain = spec.native.plain_argument; !plain.name.empty())
     arguments.push_back({std::string(plain.name), fmt::format("A name, instead of {} NAME.", plain.option)});
-  for (const Manual::Entry* entry : options_of(manual, section)) {
-    if (entry->is_action) commands.push_back({entry->name.substr(2) + ", " + entry->name, entry->help});
-    else if (is_connection_option(*entry)) connection.push_back(option_row(*entry));
-    else if (section && entry->name != "--help") options.push_back(option_row(*entry));
+  for (const Option* option : options_of(spec, command, Dialect::native)) {
+    if (option->is_action)
+      commands.push_back({fmt::format("{}, {}", option->name.substr(2), option->name), std::string(option->help)});
+    else if (option->is_for_connection()) connection.push_back(option_row(spec, *option));
+    else if (command != nullptr && option->name != "--help") options.push_back(option_row(spec, *option));
   }
-  options.push_back({"-h, --help", section ? std::string("Shows the help.")
-                                           : std::string("Shows the help. After a command, shows its options.")});
+  options.push_back(
+      {"-h, --help", command != nullptr ? "Shows the help." : "Shows the help. After a command, shows its options."});
 
-  std::string text = usage_line(tool, manual, section) + "\n" + wrap(is_subcommand ? section->help : manual.purpose, 0);
-  if (const std::string_view note = catalog_entry(tool.name).note; !note.empty()) text += wrap(std::string(note), 0);
+  const bool is_named = command != nullptr && !command->name.empty();
+  std::string text =
+      usage_line(tool, spec, command) + "\n" + wrap(std::string(is_named ? command->help : spec.purpose), 0);
+  if (!spec.native.note.empty()) text += wrap(std::string(spec.native.note), 0);
   text += table_text("Commands", commands) + table_text("Arguments", arguments) + table_text("Options", options);
-  text += table_text("Connection", connection) + table_text("Environment", variables_of(tool, manual, section));
-  text += examples_text(examples_of(tool, section));
+  text += table_text("Connection", connection) + table_text("Environment", variables_of(spec, command));
+  text += examples_text(examples_of(tool, spec, command));
   if (!tool.script.empty()) text += fmt::format("\nThis tool replaces {} of Apache Kafka.\n", tool.script);
   return text;
 }
 
-std::string plain_argument_shape(const Tool& tool) {
-  const PlainArgument& plain = catalog_entry(tool.name).plain_argument;
+std::string help_pointer(const Tool& tool) {
+  return fmt::format("'castellan help {}' shows the options and examples.\n", tool.name);
+}
+
+std::string unknown_tool_message(std::string_view word) {
+  std::vector<std::string> names{"help", "version", "script-names"};
+  for (const Tool& tool : tools()) names.emplace_back(tool.name);
+  return fmt::format("castellan: unknown command '{}'.{}\n'castellan --help' lists the commands.\n",
+                     words::printable(config::mask_secrets(word)), did_you_mean(word, names));
+}
+
+std::vector<std::pair<std::string_view, std::vector<const Tool*>>> tools_by_title() {
+  std::vector<std::pair<std::string_view, std::vector<const Tool*>>> groups;
+  for (const char* title : {"Run nodes", "Topics and records", "Groups", "Settings and security", "Cluster operation",
+                            "Inspection and recovery", "Performance and system tests", "Installation and packaging"})
+    groups.push_back({title, {}});
+  for (const Tool& tool : tools()) groups.at(std::to_underlying(tool.group)).second.push_back(&tool);
+  return groups;
+}
+
+std::span<const Example> first_examples() {
+  static constexpr Example examples[] = {
+      {"Start a node on localhost:9092. Run the other commands in a second terminal", "castellan dev"},
+      {"Create a topic", "castellan topics create greetings"},
+      {"Write a record", "echo hello | castellan produce greetings"},
+      {"Print the topic", "castellan consume greetings"},
+      {"Read it in a group", "castellan consume greetings --group readers"},
+      {"Show the lag of the group", "castellan consumer-groups describe readers"},
+      {"Check the cluster, and show why a replica is out of sync", "castellan doctor"},
+  };
+  return examples;
+}
+
+std::string plain_argument_shape(const ToolSpec& spec) {
+  const PlainArgument& plain = spec.native.plain_argument;
   if (plain.name.empty()) return {};
   return fmt::format(" [{}{}]", plain.name, plain.form == PlainArgument::repeated ? "..." : "");
 }
 
-std::vector<HelpRow> all_variables() { return {address_row("--bootstrap-server"), client_file_row()}; }
-
-std::vector<HelpRow> variables_of(const Tool& tool, const Manual& manual, const Manual::Section* section) {
-  const CatalogEntry& entry = catalog_entry(tool.name);
-  std::vector<HelpRow> rows;
-  if (reads_address_variable(entry, manual, section)) rows.push_back(address_row(entry.address_option));
-  const Condition& file = entry.takes_client_file;
-  const bool is_excluded = is_never(file) || (section && !section->command.empty() && file.words == section->command);
-  if (!is_excluded && has_option(manual, section, "--command-config")) rows.push_back(client_file_row());
-  return rows;
+std::string option_help(const Option& option) {
+  return fmt::format("{}{}", option.required && option.exclusive_group == 0 ? "REQUIRED: " : "", option.help);
 }
 
-std::vector<Example> examples_of(const Tool& tool, const Manual::Section* section) {
-  const CatalogEntry& entry = catalog_entry(tool.name);
-  const std::string start = fmt::format("castellan {} {}", tool.name, section ? section->command : "");
-  std::vector<Example> examples;
-  for (const Example& example : entry.examples) {
-    if (!section || section->command.empty() || example.command.contains(start)) examples.push_back(example);
-  }
-  return examples;
+std::vector<HelpRow> all_variables() { return {address_row("--bootstrap-server"), client_file_row()}; }
+
+std::vector<HelpRow> variables_of(const ToolSpec& spec, const Command* command) {
+  const auto options = options_of(spec, command, Dialect::native);
+  const auto applies = [&](const Condition& condition, std::string_view option) {
+    const bool is_excluded = command != nullptr && !command->name.empty() && !condition.holds_if_present &&
+                             std::ranges::contains(words::split(condition.words, ' '), command->name);
+    return !is_never(condition) && !is_excluded && std::ranges::contains(options, option, &Option::name);
+  };
+  const NativeUse& use = spec.native;
+  std::vector<HelpRow> rows;
+  if (applies(use.takes_address, use.address_option)) rows.push_back(address_row(use.address_option));
+  if (applies(use.takes_client_file, "--command-config")) rows.push_back(client_file_row());
+  return rows;
 }
 
 }  // namespace castellan::cli::usage

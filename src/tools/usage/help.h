@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The help that `castellan --help` and `castellan NAME --help` print. The kafka-*.sh names print the help of their
-// parsers instead. Pure.
+// The help that `castellan --help` and `castellan NAME --help` print. The kafka-*.sh names print that of
+// tools/arguments/script_texts.h instead. Pure.
 
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "tools/manual.h"
 #include "tools/tools.h"
-#include "tools/usage/catalog.h"
 
 namespace castellan::cli::usage {
 
@@ -21,13 +16,19 @@ struct HelpRow {
 };
 
 std::string program_help();
-// `section` is a subcommand of `manual`, or null for the whole tool.
-std::string tool_help(const Tool& tool, const Manual& manual, const Manual::Section* section);
+// `command` is null for the whole tool, here and below.
+std::string tool_help(const Tool& tool, const ToolSpec& spec, const Command* command);
+// Returns the last line of a usage error.
+std::string help_pointer(const Tool& tool);
+// Returns the error for a first argument that names no tool.
+std::string unknown_tool_message(std::string_view word);
 
-// For the man pages too.
-std::string plain_argument_shape(const Tool& tool);  // " [TOPIC...]", or ""
+// These are for the man pages too.
+std::vector<std::pair<std::string_view, std::vector<const Tool*>>> tools_by_title();
+std::span<const Example> first_examples();
+std::string plain_argument_shape(const ToolSpec& spec);  // " [TOPIC...]", or ""
+std::string option_help(const Option& option);
 std::vector<HelpRow> all_variables();
-std::vector<HelpRow> variables_of(const Tool& tool, const Manual& manual, const Manual::Section* section);
-std::vector<Example> examples_of(const Tool& tool, const Manual::Section* section);
+std::vector<HelpRow> variables_of(const ToolSpec& spec, const Command* command);
 
 }  // namespace castellan::cli::usage

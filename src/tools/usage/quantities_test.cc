@@ -8,7 +8,7 @@
 #include <string>
 
 #include "system/io/memory/memory_file_system.h"
-#include "tools/command_line.h"
+#include "tools/arguments/parse.h"
 
 namespace castellan::cli::usage {
 namespace quantities_test {
@@ -51,20 +51,21 @@ TEST(Quantities, spellings_of_bits_and_months_are_refused) {
 TEST(Quantities, the_parser_hands_the_tool_plain_numbers) {
   using enum Option::Type;
   const auto option = [](std::string_view name, Option::Type type) {
-    return Option{.name = name, .kind = Option::Kind::value, .type = type};
+    return Option{.name = name, .value = "N", .type = type};
   };
-  const CommandLine line{"castellan example",
-                         "",
-                         {{.options = {option("--throttle", bytes), option("--timeout", seconds),
-                                       option("--timeout-ms", milliseconds), option("--to", int32)}}}};
-  const io::MemoryFileSystem files;
-  const auto parse = [&](const std::vector<std::string>& arguments) { return line.parse(arguments, files); };
-  const Parsed parsed = parse({"--throttle", "50MB", "--timeout=10m", "--timeout-ms", "3s"});
-  EXPECT_EQ(parsed.number("--throttle", 0), 50'000'000);
-  EXPECT_EQ(parsed.number("--timeout", 0), 600);
-  EXPECT_EQ(parsed.number("--timeout-ms", 0), 3000);
-  EXPECT_TRUE(parse({"--throttle", "fast"}).message.contains("argument --throttle: 'fast' is not a size"));
-  EXPECT_TRUE(parse({"--to", "x"}).message.contains("argument --to: 'x' is not a whole number"));
+  const ToolSpec spec{.program = "castellan example",
+                      .commands = {{.options = {option("--throttle", bytes), option("--timeout", seconds),
+                                                option("--timeout-ms", milliseconds), option("--to", int32)}}}};
+  const auto parse = [&](const std::vector<std::string>& arguments) {
+    return cli::parse(spec, arguments, std::make_shared<Reporter>(), io::MemoryFileSystem());
+  };
+  const Parsed parsed = parse({"--throttle", "50MB", "--timeout=10m", "--timeout-ms", "3s"}).parsed;
+  EXPECT_EQ(parsed.integer("throttle", 0), 50'000'000);
+  EXPECT_EQ(parsed.integer("timeout", 0), 600);
+  EXPECT_EQ(parsed.integer("timeout-ms", 0), 3000);
+  EXPECT_TRUE(
+      parse({"--throttle", "fast"}).ending.value().message.contains("argument --throttle: 'fast' is not a size"));
+  EXPECT_TRUE(parse({"--to", "x"}).ending.value().message.contains("argument --to: 'x' is not a whole number"));
 }
 
 }  // namespace quantities_test

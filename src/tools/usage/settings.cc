@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "tools/exceptions.h"
-#include "tools/own_name.h"
 #include "tools/usage/quantities.h"
 #include "tools/usage/suggestions.h"
 
@@ -27,7 +26,6 @@ std::optional<Result<int64_t>> number_of_setting(std::string_view key, std::stri
 }  // namespace
 
 Result<void> resolve_units(config::ConfigMap& settings) {
-  if (!has_own_name()) return {};
   for (auto& [key, value] : settings) {
     const bool has_unit = !value.empty() && std::isdigit(static_cast<unsigned char>(value.front())) != 0 &&
                           std::isalpha(static_cast<unsigned char>(value.back())) != 0;
@@ -40,7 +38,7 @@ Result<void> resolve_units(config::ConfigMap& settings) {
 }
 
 std::string suggest_key(config::Scope scope, std::string_view key) {
-  if (!has_own_name() || config::find_key(scope, key) != nullptr) return {};
+  if (config::find_key(scope, key) != nullptr) return {};
   std::vector<std::string> names;
   for (const config::Key& known : config::keys_of(scope)) {
     if (!known.internal) names.emplace_back(known.name);

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What `castellan NAME` adds to the settings that a tool sends to a cluster: units and suggestions. Under a script's
-// name (tools/own_name.h), both functions add nothing. Pure.
+// What `castellan NAME` adds to the settings that a tool sends to a cluster: units and suggestions. Pure.
 
 #pragma once
 

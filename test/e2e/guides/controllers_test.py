@@ -31,12 +31,12 @@ class ControllersGuide(unittest.TestCase):
             cluster.run_with_scp(page.next("scp"))
             for block in (page.next("ID=4"), cluster.configure, page.next("--no-initial-controllers")):
                 new.run(block)
-            new.run(page.next("add-controller"))
-            describe = page.next("describe --replication")
+            admin.run(page.next("quorum add"))
+            self.assertRegex(admin.run(page.next("cluster nodes")), r"(?m)^4 +broker,controller +voter ")
+            describe = f"kafka-metadata-quorum.sh {ADMIN_OPTIONS} describe --replication"
             self.assertEqual(voters(admin.run(describe)), [1, 2, 3, 4])
 
-            directory_id, _ = replicas_of_quorum(admin.printed())[3]
-            admin.run(page.next("remove-controller").replace("DIRECTORY_ID", directory_id))
+            admin.run(page.next("quorum remove"))
             self.assertEqual(voters(admin.run(describe)), [1, 2, 4])
 
             brokers = f"kafka-cluster.sh list-endpoints {ADMIN_OPTIONS}"

@@ -45,10 +45,7 @@ class CombinedNodes(unittest.TestCase):
         wait_until(lambda: offline() == 3, 30, "the partitions wait for the third node")
 
     def replace_voter(self):
-        old = self.failed.directory_id
-        self.assertIn(old, PAGE.run("describe --status", self.server))
-        PAGE.run("remove-controller", {**self.server, "-id 1": "-id 3", "OLD_DIRECTORY_ID": old})
-        PAGE.run("add-controller", {**self.server, "server.properties": self.failed.write_properties()})
+        self.assertIn("tolerates 1 failure", PAGE.run("quorum replace", {**self.server, "NODE_ID": 3}))
 
     def test_a_disk_is_replaced_while_the_others_serve(self):
         self.begin()

@@ -51,8 +51,7 @@ class LostQuorum(unittest.TestCase):
             PAGE.run("format", {"CLUSTER_ID": CLUSTER_ID, "new-controller.properties": node.write_properties()})
         start(*nodes)
         for node in nodes:
-            values = {**controller, "new-controller.properties": node.write_properties()}
-            PAGE.run("new-controller.properties add-controller", values)
+            PAGE.run("add NEW_ID", {**controller, "NEW_ID": node.properties["node.id"]})
         self.assertIn("Follower", PAGE.run("describe --replication", controller))
 
     def finish(self):

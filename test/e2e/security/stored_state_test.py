@@ -3,6 +3,7 @@
 """A node whose stored state has reached the limit of its memory refuses new state, and serves the existing state."""
 
 import itertools
+import struct
 import unittest
 
 from lib import watching, wire
@@ -59,6 +60,23 @@ class StoredState(unittest.TestCase):
         self.assertEqual({result["ErrorCode"] for result in deleted["Results"]}, {0})
         wait_until(lambda: self.client.create_topic("new") == 0, 30, "the memory is free")
         self.assertNotIn("on-demand", self.client.replicas())
+
+    def test_existing_groups_cannot_grow_without_a_limit(self):
+        groups = [f"g{number}" for number in range(600)]
+        for group in groups:
+            offset = [{"Name": "t", "Partitions": [{"PartitionIndex": 0}]}]
+            ask(self.client, "OffsetCommit", 8, GroupId=group, Topics=offset)
+        self.assertTrue(any(self.commit(group) == {POLICY_VIOLATION} for group in groups))
+        joined = ask(self.client, "ConsumerGroupHeartbeat", 0, GroupId="old", SubscribedTopicNames=["t"])
+        self.assertIn("refuses new members", joined["ErrorMessage"])
+        self.assertEqual(self.commit("old"), {0})
+
+    def test_requests_that_have_not_arrived_do_not_lift_the_limit(self):
+        self.fill_with_groups()
+        for _ in range(30):
+            self.enterContext(self.node.connect()).send_raw(struct.pack(">ihh", 900_000, wire.PRODUCE, 3) + bytes(40_000))
+        for number in range(300):
+            self.assertEqual(self.commit(f"later{number}"), {POLICY_VIOLATION})
 
     def test_producer_ids_that_a_client_invents_are_refused_a_little_later(self):
         self.fill_with_groups()

@@ -41,6 +41,13 @@ class PageLogin(PageCase):
     def log_in(self, user, password=secure.PASSWORD):
         self.submit("login", name=user, password=password)
 
+    def test_the_history_has_only_what_the_user_may_describe(self):
+        self.node.add_user("historian", "describe topic hers")
+        self.browser.open(self.url + "history")
+        self.log_in("historian")
+        self.see("changes", "topic hers: created")
+        self.assertNotRegex(self.text("changes"), "topic his|ACL|credential|User:")
+
     def test_an_operator_sees_the_overview_until_an_acl_or_the_credential_is_removed(self):
         self.node.add_user("operator", *OVERVIEW)
         self.browser.open(self.url)

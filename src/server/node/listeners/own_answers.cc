@@ -12,6 +12,7 @@
 #include "metadata/authorizer/authorizer.h"
 #include "metadata/authorizer/tokens.h"
 #include "protocol/wire/any_response.h"
+#include "protocol/wire/operator_tags.h"
 #include "protocol/wire/refusal.h"
 #include "protocol/wire/messages/api_versions_request.h"
 #include "protocol/wire/messages/api_versions_response.h"
@@ -73,6 +74,7 @@ struct OwnAnswers::Table {
     for (const auto& api : wire::all_apis()) {
       if (served_by_controllers(api)) offer(api);
     }
+    wire::add_release_if_asked(request.unknown_tagged_fields, response.unknown_tagged_fields);
     if (asked.start.version >= 3) broker::add_features(*self.config_, *self.node_.image(), self.node_.view().finalized_kraft_version(), asked.start.version, response);
     return response;
   }

@@ -101,6 +101,7 @@ std::string AuditLog::json_line(const logging::AuditEvent& event, uint64_t omitt
   for (const auto& [name, value] : fields) {
     if (!value.empty()) line += fmt::format(R"(,"{}":{})", name, json_string(value.substr(0, max_audit_field_bytes)));
   }
+  if (event.metadata_offset >= 0) line += fmt::format(R"(,"metadata_offset":{})", event.metadata_offset);
   if (omitted > 0) line += fmt::format(R"(,"omitted":{})", omitted);
   return fmt::format(R"({},"message":{}}})", line, json_string(safe_log_text(event.message)));
 }

@@ -19,6 +19,7 @@ namespace castellan::node {
 namespace {
 
 constexpr std::string_view state_path = "/state.json", topic_path = "/topic.json", records_path = "/records.json";
+constexpr std::string_view history_path = "/history.json";
 constexpr std::chrono::seconds visit_ends_after{3};
 constexpr int64_t max_pending_requests = 24;
 
@@ -71,7 +72,8 @@ struct PageService::Visit {
 };
 
 bool PageService::serves(std::string_view path) {
-  return path == state_path || path == topic_path || path == records_path || web_ui::file_at(path) != nullptr;
+  return path == state_path || path == topic_path || path == records_path || path == history_path ||
+         web_ui::file_at(path) != nullptr;
 }
 
 std::optional<net::HttpAnswer> PageService::file(std::string_view path) {
@@ -97,10 +99,11 @@ PageService::~PageService() { close(); }
 bool PageService::shows_records() const { return web_ui::shows_records(*parts_.config); }
 
 std::optional<net::HttpAnswer> PageService::refusal_of(const net::HttpRequest& request) const {
-  if (request.path != topic_path && request.path != records_path) return std::nullopt;
-  if (!parts_.config->is_broker)
+  if (request.path == state_path) return std::nullopt;
+  const bool reads_records = request.path != history_path;
+  if (reads_records && !parts_.config->is_broker)
     return net::HttpAnswer{.status = 404, .body = "This node is only a controller. A broker's page shows records.\n"};
-  if (!shows_records()) {
+  if (reads_records && !shows_records()) {
     return net::HttpAnswer{
         .status = 404,
         .body = fmt::format("The record view is off. castellan.http.page.records.enable=true shows {}.\n",
@@ -115,6 +118,7 @@ std::optional<net::HttpAnswer> PageService::refusal_of(const net::HttpRequest& r
 
 void PageService::handle(const net::HttpRequest& request, Viewer viewer, net::HttpListener::Answer respond) {
   if (auto refusal = refusal_of(request)) return respond(std::move(*refusal));
+  if (request.path == history_path) return history_.handle(request.query, std::move(viewer), std::move(respond));
   if (pending_.use_count() > max_pending_requests)
     return respond({.status = 429, .body = "Too many viewers are waiting for this node. Try again.\n"});
   respond = [pending = pending_, respond = std::move(respond)](net::HttpAnswer response) mutable {

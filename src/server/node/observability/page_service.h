@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "metadata/quorum/metadata_node.h"
+#include "server/node/observability/history_service.h"
 #include "server/node/observability/viewer.h"
 #include "system/io/transport.h"
 #include "system/net/handshake_pool.h"
@@ -45,7 +46,10 @@ class PageService {
 
   // Serves a path that is no file, within the viewer's rights.
   void handle(const net::HttpRequest& request, Viewer viewer, net::HttpListener::Answer respond);
-  void close() { reactor_.stop(); }
+  void close() {
+    reactor_.stop();
+    history_.close();
+  }
   bool requires_login() const { return requires_login_; }
   bool shows_records() const;
   bool is_logging_in() { return logins_.is_busy(); }
@@ -64,6 +68,7 @@ class PageService {
   Parts parts_;
   const bool requires_login_;
   std::shared_ptr<bool> pending_ = std::make_shared<bool>();  // each request for the page's thread holds a copy
+  HistoryService history_{*parts_.config, parts_.http_reactor, parts_.metadata};
   net::Reactor reactor_;
   net::HandshakePool logins_{2};
   std::unique_ptr<Visit> visit_;  // while somebody looks

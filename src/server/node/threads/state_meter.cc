@@ -43,7 +43,10 @@ size_t StateMeter::measure() const {
     const struct mallinfo2 heap = ::mallinfo2();
     used = std::min(used, heap.uordblks + heap.hblkhd);
   }
-  return used - std::min(used, claimed);
+  const size_t state = used - std::min(used, claimed);
+  // A claim may be for bytes that have not arrived. So claims alone do not lift the limit.
+  const size_t previous = bytes_.load(std::memory_order_relaxed);
+  return previous >= limit_bytes_ ? std::max(state, std::min(previous, used)) : state;
 }
 
 }  // namespace castellan::node

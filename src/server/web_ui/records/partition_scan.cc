@@ -108,6 +108,11 @@ void PartitionScan::read(const Batch& batch) {
   else start_ = is_full ? rows_.back().last_offset + 1 : std::clamp(batch.view.next_offset(), start_, end_);
 }
 
+int64_t PartitionScan::examined(size_t used) const {
+  if (used >= rows_.size()) return examined_;
+  return std::min(examined_, options_.is_backward ? options_.end - position(used) : position(used) - options_.start);
+}
+
 int64_t PartitionScan::position(size_t used) const {
   if (used == rows_.size()) return options_.is_backward ? end_ : start_;
   return options_.is_backward ? rows_[used].last_offset + 1 : rows_[used].offset;

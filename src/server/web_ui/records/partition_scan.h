@@ -45,7 +45,8 @@ class PartitionScan {
 
   // In the direction of the scan.
   const std::vector<RecordRow>& rows() const { return rows_; }
-  int64_t examined() const { return examined_; }
+  // Returns how many records were searched before position(used). Another scan reads the others again.
+  int64_t examined(size_t used = SIZE_MAX) const;
   // Where another scan continues after the first `used` rows.
   int64_t position(size_t used) const;
   bool is_exhausted(size_t used) const { return start_ >= end_ && used == rows_.size(); }

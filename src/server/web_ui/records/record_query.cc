@@ -43,6 +43,9 @@ Result<void> apply_parameter(RecordQuery& query, const std::string& name, const 
     query.topic = value;
   } else if (name == "partition") {
     TRY(query.partition, non_negative<int32_t>(name, value));
+  } else if (name == "first_partition") {
+    TRY(query.first_partition, non_negative<int32_t>(name, value));
+    query.first_partition = std::min<int32_t>(query.first_partition, INT32_MAX - RecordQuery::max_partitions);
   } else if (name == "from") {
     TRY(query.from, parse_from(value));
   } else if (name == "at") {

@@ -28,7 +28,8 @@ struct RecordQuery {
   enum class From : uint8_t { end, start, offset, time };
 
   std::string topic;
-  std::optional<int32_t> partition;  // without it, the first max_partitions are read
+  std::optional<int32_t> partition;  // without it, max_partitions are read
+  int32_t first_partition = 0;       // of those
   From from = From::end;             // a read from the end goes backwards, and all others go forwards
   int64_t at = 0;                    // the offset or the timestamp
   Cursor cursor;                     // replaces the first position of the partitions that it names

@@ -78,13 +78,15 @@ void RecordReads::read(RecordQuery query, const image::Image& image, Done done) 
   RecordPage page{.query = std::move(query), .topic_id = topic->id};
   const auto& chosen = page.query.partition;
   for (size_t count = 0; count < (chosen ? 1 : RecordQuery::max_partitions); ++count) {
-    const int32_t index = chosen.value_or(static_cast<int32_t>(count));
+    const int32_t index = chosen.value_or(page.query.first_partition + static_cast<int32_t>(count));
     if (const image::Partition* partition = topic->partition(index))
       page.partitions[index].leader = partition->leader();
   }
-  if (!chosen && topic->partitions.size() > RecordQuery::max_partitions) {
-    page.notes.insert(fmt::format("Only the first {} of {} partitions are read. Enter a partition to read another.",
-                                  RecordQuery::max_partitions, topic->partitions.size()));
+  if (const size_t end = page.query.first_partition + RecordQuery::max_partitions;
+      !chosen && topic->partitions.size() > end) {
+    page.later_partition = static_cast<int32_t>(end);
+    page.notes.insert(fmt::format("The partitions {} to {} of {} are read first. The records of the others follow.",
+                                  page.query.first_partition, end - 1, topic->partitions.size()));
   }
   queue_.push_back({std::move(page), now_ + budget_time, std::move(done)});
   if (queue_.size() == 1) start();

@@ -33,7 +33,8 @@ struct RecordPage {
   RecordQuery query;
   TopicId topic_id;
   std::map<int32_t, Partition> partitions;
-  std::set<std::string> notes;  // sentences
+  std::optional<int32_t> later_partition;  // the first one that was left to another query
+  std::set<std::string> notes;             // sentences
 };
 
 class RecordReads {

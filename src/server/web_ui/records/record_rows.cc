@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <nlohmann/json.hpp>
 
 #include "common/base/upper_case.h"
 #include "protocol/record/control.h"
@@ -59,6 +60,10 @@ class Search {
   explicit Search(std::string_view text) : text_(text) {
     std::string compact = without_layout(text);
     if (compact != text || text.find_first_of(json_punctuation) != text.npos) compact_ = std::move(compact);
+    // Many writers of JSON escape each character outside ASCII, and the page shows those characters.
+    if (std::ranges::none_of(text, [](unsigned char byte) { return byte > 0x7f; })) return;
+    const std::string quoted = nlohmann::json(text).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);
+    escaped_ = upper_case(std::string_view(quoted).substr(1, quoted.size() - 2));
   }
 
   bool is_empty() const { return text_.empty(); }
@@ -67,12 +72,14 @@ class Search {
     if (!field || field->empty()) return false;
     const std::string text = upper_case(as_text(*field));
     if (has_substring(text, text_)) return true;
+    if (!escaped_.empty() && has_substring(text, escaped_)) return true;
     return !compact_.empty() && starts_as_json(text) && has_substring(without_layout(text), compact_);
   }
 
  private:
   std::string_view text_;
   std::string compact_;  // empty if the layout cannot matter
+  std::string escaped_;  // empty for ASCII
 };
 
 bool record_contains(const record::Record& record, const Search& search) {

@@ -43,7 +43,13 @@ Json merged_rows_json(const RecordPage& page, std::map<int32_t, size_t>& used) {
     const RecordRow* best = nullptr;
     int32_t best_index = 0;
     for (const auto& [index, partition] : page.partitions) {
-      if (!partition.scan || used[index] == partition.scan->rows().size()) continue;
+      if (!partition.scan) continue;
+      if (used[index] == partition.scan->rows().size()) {
+        // Its next record may come before the others. A search shows what it has found, and says how far it came.
+        if (!partition.has_failed && !partition.scan->is_exhausted(used[index]) && page.query.search.empty())
+          return rows;
+        continue;
+      }
       const RecordRow& row = partition.scan->rows()[used[index]];
       if (best && (page.query.is_backward() ? row.timestamp <= best->timestamp : row.timestamp >= best->timestamp))
         continue;
@@ -99,7 +105,7 @@ std::string records_json(const RecordPage& page) {
   int64_t examined = 0;
   for (const auto& [index, partition] : page.partitions) {
     if (!partition.scan) continue;
-    examined += partition.scan->examined();
+    examined += partition.scan->examined(used[index]);
     partitions.push_back({{"partition", index},
                           {"start", partition.start},
                           {"end", partition.end},
@@ -112,6 +118,7 @@ std::string records_json(const RecordPage& page) {
                     {"rows", std::move(rows)},
                     {"partitions", std::move(partitions)},
                     {"examined", examined},
+                    {"later_partition", page.later_partition ? Json(*page.later_partition) : Json()},
                     {"complete", is_complete},
                     {"notes", notes_json(page.notes)}});
 }
@@ -125,6 +132,7 @@ Result<std::string> topic_json(const Watch& watch, const Query& query) {
                     {"records", log.records},
                     {"rate", log.records_per_second},
                     {"complete", log.complete},
+                    {"has_authorizer", !watch.facts().config->values.text("authorizer.class.name").empty()},
                     {"groups", watch.groups() ? readers_json(*watch.groups(), topic->id, query) : Json()}});
 }
 

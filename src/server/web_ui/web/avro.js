@@ -157,5 +157,13 @@ function compile(schema, names, namespace, depth) {
 export function avroDecoder(schemaTexts) {
   const names = new Map();
   const parse = (text) => attempt(() => JSON.parse(text)) ?? fail("it is not JSON");
+  // Confluent's serializer writes no length before a value of this schema.
+  const last = parse(schemaTexts.at(-1));
+  if ((last?.type ?? last) === "bytes" && !last.logicalType) {
+    return (reader, out) => {
+      const size = reader.remaining;
+      out.quote(reader.prefix(size), size, false);
+    };
+  }
   return schemaTexts.map((text) => compile(parse(text), names, "", 0)).at(-1);
 }

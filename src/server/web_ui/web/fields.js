@@ -13,7 +13,7 @@ const MAX_TOKENS = 4000;
 const MAX_MARKS = 200;
 const MAX_INDENT = 16;
 
-const INVISIBLE = /[^\P{Cc}\t\n]|[\p{Bidi_Control}\u200b\ufeff\u2028\u2029]/gu;
+const INVISIBLE = /(?!\r\n)[^\P{Cc}\t\n]|[\p{Bidi_Control}\u200b\ufeff\u2028\u2029]/gu;
 const JSON_TOKEN = /"[^"\\]*(?:\\.?[^"\\]*)*"?|[{}[\],:]|[^\s{}[\],:"]+/g;
 
 // The node's search ignores the case of ASCII letters only.
@@ -45,8 +45,12 @@ function spaced(tokens, isBlock) {
   });
 }
 
+// Many writers escape each character outside ASCII. The escapes of ASCII stay, because they may be needed.
+const withoutEscapes = (token) => token.replace(/\\(?:u(?!00[0-7])([\da-f]{4})|.)/gi,
+  (escape, code) => (code ? String.fromCharCode(parseInt(code, 16)) : escape));
+
 function jsonOf(text, search, isBlock) {
-  const tokens = text.match(JSON_TOKEN) ?? [];
+  const tokens = (text.match(JSON_TOKEN) ?? []).map(withoutEscapes);
   const parts = spaced(tokens, isBlock);
   const coloured = parts.slice(0, MAX_TOKENS).map((part, at) => {
     if (/^[{}[\],:]/.test(tokens[at])) return part;

@@ -13,7 +13,7 @@ import { protobufDecoder } from "./protobuf.js";
 
 const HEADER_BYTES = 5; // a zero byte, and the id in a schema registry
 const MAX_DECODED_BYTES = 1 << 20; // what the node sends of an open record
-// An 8-byte number, such as a timestamp, also begins with a zero byte.
+// An 8-byte number, such as a timestamp, also begins with a zero byte. A larger id counts only if it is known.
 const MAX_ID_IN_8_BYTES = 65535;
 
 // A field that is not JSON is never shown as JSON. Of a truncated field, only the beginning can be checked.
@@ -68,17 +68,19 @@ function payloadReading(payload, size, schema, wanted) {
 // Returns null for bytes that cannot begin with a schema registry's header.
 function readingWithSchema(data, size, wanted, schemas) {
   const id = data.length >= HEADER_BYTES && data[0] === 0 ? viewOf(data).getInt32(1) : 0;
-  if (id <= 0 || (size === 8 && id > MAX_ID_IN_8_BYTES)) return null;
+  if (id <= 0) return null;
   const schema = schemas.get(id);
+  if (size === 8 && id > MAX_ID_IN_8_BYTES && !schema?.type) return null;
   const reading = payloadReading(data.subarray(HEADER_BYTES), size - HEADER_BYTES, schema, wanted);
   if (reading.format === "hex") return { ...reading, facts: [`schema ${id}?`, ...reading.facts] };
   const name = schema?.type ? ` (${schema.subject.slice(0, 250)}, version ${schema.version})` : "";
   return { ...reading, schemaId: id, facts: [`schema ${id}${name}`] };
 }
 
-// `data` has the first bytes of `size`. `wanted` is the viewer's choice: auto, text, json, protobuf or hex.
+// `data` has the first bytes of `size`. `wanted` is the viewer's choice: auto, text, json, protobuf, number or hex.
 export function readingOf(data, size, wanted, schemas) {
   if (wanted === "hex" || wanted === "text") return { format: wanted, facts: [] };
+  if (wanted === "number" && (size === 4 || size === 8)) return numberReading(data);
   const withSchema = readingWithSchema(data, size, wanted, schemas);
   const textFormat = textFormatOf(data, size, wanted === "json");
   if (wanted === "json") {

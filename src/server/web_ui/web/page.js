@@ -68,6 +68,7 @@ const TROUBLES = [
   ["under_replicated", "under-replicated", "warn"],
   ["reassigning", "reassigning", ""],
 ];
+const isUnasked = ({ state }) => state === "unknown";
 const isLost = (node) => NODE_TONES[node.state] === "bad";
 // A node with a new disk responds, but the voter of its id does not fetch.
 const isSilentVoter = ({ voter, metadata }) =>
@@ -144,7 +145,7 @@ function showSummary({ nodes, topics, groups, doubts }) {
   show("summary",
     doubts.map((doubt) => note(`Leaders and replicas may be outdated: ${doubt}.`)),
     h("dl", { key: "figures" },
-      figure("Nodes up", `${up} of ${expected}`, nodes.some(isLost) && "bad"),
+      figure("Nodes up", `${nodes.some(isUnasked) ? "…" : up} of ${expected}`, nodes.some(isLost) && "bad"),
       figure("Topics", number(topics.total)),
       figure("Partitions", number(topics.partitions)),
       figure("Under-replicated", number(under_replicated), under_replicated && "warn"),
@@ -178,15 +179,19 @@ function showQuorum({ nodes, quorum }) {
   ]));
 }
 
-function showTopics({ topics, nodes, shows_records, is_broker }) {
+function showTopics({ topics, nodes, shows_records, is_broker, quorum, doubts }) {
   const lost = new Map(nodes.filter(isLost).map(({ id, state }) => [id, state]));
   const health = (trouble, refusing, prefix) => {
     const badges = troublesIn(trouble).map(([kind, words, tone]) => badge(prefix(trouble[kind]) + words, tone));
     if (refusing) badges.push(badge(`${prefix(refusing)}refusing writes`, "bad"));
-    return badges.length ? badges : badge("in sync", "good");
+    // Without a quorum leader, the metadata still lists dead replicas as leaders and as in sync.
+    const isOutdated = quorum.leader < 0 || doubts.length > 0;
+    return badges.length ? badges : isOutdated ? badge("unknown", "warn") : badge("in sync", "good");
   };
+  const historyLink = (text, filters) =>
+    h("a", { href: `history#${new URLSearchParams(filters)}`, title: "Show its history" }, text);
   const partitions = (topic) => paged("partitions", topic.details, (row) => row.partition, [
-    ["Partition", "", (row) => `${row.partition}`],
+    ["Partition", "", ({ partition }) => historyLink(`${partition}`, { topic: topic.name, partition })],
     ["Leader", "", ({ leader }) => (lost.has(leader) ? badge(`${leader} ${lost.get(leader)}`, "bad") : nodeId(leader))],
     ["Replicas", "", (row) => row.replicas.join(", ")],
     ["In sync", "", (row) =>
@@ -203,6 +208,7 @@ function showTopics({ topics, nodes, shows_records, is_broker }) {
   ]);
   const details = (topic) => [
     partitions(topic),
+    h("p", { class: "aside" }, historyLink("History of this topic", { topic: topic.name })),
     topic.bytes >= 0 && aside(`All replicas together take ${bytes(topic.bytes_of_all_replicas)}.`),
     topic.tiered && aside("The topic is tiered. Records before the local start are in the object store, and have no size here."),
     topic.settings && paged("settings", topic.settings, (row) => row.name, [

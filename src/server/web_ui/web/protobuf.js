@@ -10,7 +10,7 @@ const MAX_FIELD_NUMBER = 2n ** 29n - 1n;
 // Other binary data often parses as a message with large field numbers, which real messages rarely have.
 const MAX_LIKELY_FIELD_NUMBER = 1000n;
 const MAX_MESSAGE_INDEXES = 64;
-const [VARINT, FIXED_64, LENGTH_DELIMITED, FIXED_32] = [0n, 1n, 2n, 5n];
+const [VARINT, FIXED_64, LENGTH_DELIMITED, START_GROUP, END_GROUP, FIXED_32] = [0n, 1n, 2n, 3n, 4n, 5n];
 
 function scalarText(wireType, reader) {
   if (wireType === VARINT) return `${BigInt.asIntN(64, reader.varint())}`;
@@ -24,12 +24,19 @@ function scalarText(wireType, reader) {
   return isOrdinaryFraction(fraction) ? floatText(fraction) : `${view.getInt32(0, true)}`;
 }
 
-// Yields each field with its text, or with its first bytes and its size.
-function* fieldsOf(reader, maxNumber) {
+// Yields each field with its text, with its first bytes and its size, or as a group whose fields follow in the reader.
+// `group` is the number of the group that they are in.
+function* fieldsOf(reader, maxNumber, group) {
   while (reader.remaining > 0) {
     const tag = reader.varint();
     const [number, wireType] = [tag >> 3n, tag & 7n];
     if (number === 0n || number > maxNumber) throw new Error(`a field has the number ${number}`);
+    if (wireType === END_GROUP && number === group) return;
+    // Other binary data often has this type, so a guess does not accept it.
+    if (wireType === START_GROUP && maxNumber === MAX_FIELD_NUMBER) {
+      yield { number, isGroup: true };
+      continue;
+    }
     if (wireType !== LENGTH_DELIMITED) {
       yield { number, text: scalarText(wireType, reader) };
       continue;
@@ -37,6 +44,7 @@ function* fieldsOf(reader, maxNumber) {
     const size = Number(reader.varint());
     yield { number, size, data: reader.prefix(size) };
   }
+  if (group) throw new Error("a group has no end");
 }
 
 function isMessage(data, size) {
@@ -55,12 +63,13 @@ function writeLengthDelimited({ data, size }, out) {
   out.quote(data, size, text !== undefined && !/[^\P{Cc}\t\r\n]/u.test(text));
 }
 
-function writeMessage(reader, out, maxNumber) {
+function writeMessage(reader, out, maxNumber, group) {
   out.nest("{}", () => {
     let separator = "";
-    for (const field of fieldsOf(reader, maxNumber)) {
+    for (const field of fieldsOf(reader, maxNumber, group)) {
       out.write(`${separator}${field.number}:${field.text ?? ""}`);
       if (field.data) writeLengthDelimited(field, out);
+      if (field.isGroup) writeMessage(reader, out, maxNumber, field.number);
       separator = ",";
     }
   });

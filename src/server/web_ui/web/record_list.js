@@ -12,12 +12,12 @@ const GIVE_UP_AFTER_MS = 10000;
 const cursorText = (cursor) => [...cursor].map(([partition, offset]) => `${partition}:${offset}`).join(",");
 
 // Throws an Error whose message is for the viewer.
-export async function requestJson(path, parameters) {
+export async function requestJson(path, parameters, timeoutMs = GIVE_UP_AFTER_MS) {
   const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== ""));
   const silence = () => {
     throw new Error("The node that serves this page does not respond.");
   };
-  const response = await request(path, query, GIVE_UP_AFTER_MS).catch(silence);
+  const response = await request(path, query, timeoutMs).catch(silence);
   if (!response.ok) throw new Error((await response.text().catch(silence)).slice(0, 400));
   return response.json().catch(silence);
 }
@@ -28,8 +28,12 @@ export class RecordList {
   examined = 0;
   hasMore = false;
   isLoaded = false;
+  hasSkipped = false; // More records have arrived than one response holds, so it has replaced the list.
   #query;
   #topicId;
+  #firstPartition = 0; // The node reads a limited number of partitions at a time.
+  #laterPartition = null; // the first of those that follow them
+  #isWindowOver = false;
   #next = new Map(); // where loadMore continues
   #newest = new Map(); // where loadNewer continues
 
@@ -42,9 +46,14 @@ export class RecordList {
   }
 
   async loadMore() {
-    const page = await this.#request({ cursor: cursorText(this.#next) });
+    if (this.#isWindowOver && this.#laterPartition) {
+      this.#firstPartition = this.#laterPartition;
+      this.#next.clear();
+    }
+    const page = await this.#request({ cursor: cursorText(this.#next), first_partition: this.#firstPartition });
     if (this.#isOfAnotherTopic(page)) return this.loadMore();
     this.#append(page);
+    if (page.rows.length === 0 && this.#isWindowOver && this.#laterPartition) return this.loadMore();
     for (const row of this.rows.splice(0, this.rows.length - MAX_ROWS)) {
       this.#newest.set(row.partition, row.offset);
     }
@@ -52,15 +61,20 @@ export class RecordList {
 
   // Only for a list that is read from the end.
   async loadNewer() {
-    const page = await this.#request({ after: cursorText(this.#newest) });
+    const isInWindow = ([partition]) => partition >= this.#firstPartition;
+    const after = cursorText([...this.#newest].filter(isInWindow));
+    const page = await this.#request({ after, first_partition: this.#firstPartition });
     if (this.#isOfAnotherTopic(page)) return this.loadMore();
     const read = page.partitions.filter((one) => !one.has_failed || one.next < one.end);
     const continues = ({ partition, has_more, end }) => !has_more && end >= this.#newest.get(partition);
-    if (!read.every(continues)) {
-      // More records have arrived than one response holds, so it becomes the whole list.
+    const isKnown = ({ partition }) => this.#newest.has(partition);
+    if (!read.filter(isKnown).every(continues)) {
       this.#clear();
-      return this.#append(page);
+      this.#append(page);
+      this.hasSkipped = true;
+      return;
     }
+    page.rows = this.#withoutOldRows(page.rows, read.filter((one) => !isKnown(one)));
     for (const { partition, end } of read) this.#newest.set(partition, end);
     this.examined += page.examined;
     this.rows.unshift(...page.rows);
@@ -69,6 +83,18 @@ export class RecordList {
       this.hasMore = true;
     }
     this.#applyMarkers();
+  }
+
+  // A partition that is new to the list may have old records. They are left to loadMore.
+  #withoutOldRows(rows, newPartitions) {
+    const newest = BigInt(this.rows[0]?.timestamp ?? 0);
+    for (const { partition, start, end } of newPartitions) {
+      rows = rows.filter((row) => row.partition !== partition || BigInt(row.timestamp) >= newest);
+      const next = rows.findLast((row) => row.partition === partition)?.offset ?? end;
+      this.#next.set(partition, next);
+      this.hasMore ||= next > start;
+    }
+    return rows;
   }
 
   // The row with the larger limits.
@@ -89,7 +115,10 @@ export class RecordList {
   // The cursors mean nothing after a topic was deleted and created again.
   #isOfAnotherTopic(page) {
     const isOther = this.isLoaded && page.topic_id !== this.#topicId;
-    if (isOther) this.#clear();
+    if (isOther) {
+      this.#clear();
+      [this.#firstPartition, this.#laterPartition] = [0, null];
+    }
     return isOther;
   }
 
@@ -109,7 +138,9 @@ export class RecordList {
       if (!this.#newest.has(partition)) this.#newest.set(partition, end);
     }
     const isUnfinished = ({ start, next, end }) => (this.isBackward ? next > start : next < end);
-    this.hasMore = !page.complete || page.partitions.some(isUnfinished);
+    this.#isWindowOver = !page.partitions.some((one) => isUnfinished(one) && !one.has_failed);
+    this.#laterPartition = page.later_partition;
+    this.hasMore = !page.complete || page.partitions.some(isUnfinished) || Boolean(page.later_partition);
     this.#applyMarkers();
   }
 

@@ -35,13 +35,14 @@ function viewOf(link) {
   const matching = (name, pattern) => (pattern.test(link.get(name) ?? "") ? link.get(name) : "");
   const from = matching("from", /^(start|offset|time)$/) || "end";
   return {
-    topic: (link.get("topic") ?? "").slice(0, 249),
+    topic: (link.get("topic") ?? "").trim().slice(0, 249),
     from,
     offset: from === "offset" ? matching("offset", /^\d{1,18}$/) : "",
     time: from === "time" ? matching("time", /^\d{1,14}$/) : "",
     partition: matching("partition", /^\d{1,9}$/),
-    format: matching("format", /^(text|json|protobuf|hex)$/) || "auto",
+    format: matching("format", /^(text|json|protobuf|number|hex)$/) || "auto",
     search: (link.get("search") ?? "").slice(0, 200),
+    open: matching("open", /^\d{1,9}:\d{1,15}$/),
     live: from === "end" ? matching("live", /^on$/) : "",
   };
 }
@@ -61,6 +62,7 @@ function readAddress() {
     control.value = name === "time" && view.time ? localTime(new Date(Number(view.time))).slice(0, 19) : view[name];
   }
   document.title = `${view.topic} · Castellan`;
+  document.getElementById("history").href = `history#${new URLSearchParams({ topic: view.topic })}`;
   show("topic", foreign(view.topic));
   restart();
 }
@@ -78,14 +80,16 @@ function statusText() {
 }
 
 function showRecords() {
-  const rows = list.rows.map((row) => (row.description ??= rowOf(row, { ...view, schemas }, actions)));
+  const rows = list.rows.map((row) => (row.description ??= rowOf(row, { ...view, search: view.search.trim(), schemas }, actions)));
   const further = view.search ? "Search further" : list.isBackward ? "Older" : "Newer";
   const label = !list.isLoaded ? failure && "Try again" : list.hasMore ? further : !list.isBackward && "Check for more";
   const onclick = () => {
     changeView({ live: "" });
     load("loadMore");
   };
-  show("notes", [failure, ...list.notes].map(note));
+  const skip = list.hasSkipped && "More records have arrived than one step shows. The button Older shows those between.";
+  const ignored = controls.partition.value !== view.partition && "A partition is a whole number from 0 on. All are shown.";
+  show("notes", [failure, ignored, skip, ...list.notes].map(note));
   const hasNoMatch = view.search && list.isLoaded && rows.length === 0;
   show("records", rows.length > 0 && [columnTitles, h("ol", {}, rows)], hasNoMatch && aside(SEARCH_LIMIT));
   show("more", h("span", {}, statusText()), label && h("button", { onclick }, label));
@@ -104,8 +108,7 @@ function changeRow(row, changes) {
 const actions = {
   showAll: (row) => changeRow(row, { showsAll: true }),
   async toggle(row) {
-    // New rows would move the open one away.
-    changeView({ live: "" });
+    changeView({ open: row.isOpen ? "" : `${row.partition}:${row.offset}` });
     changeRow(row, { isOpen: !row.isOpen, whole: null, failure: "", showsAll: false });
     if (!row.isOpen) return;
     const changes = await list.loadWhole(row).then((whole) => ({ whole }), ({ message }) => ({ failure: message }));
@@ -126,17 +129,32 @@ async function load(method) {
   showRecords();
 }
 
-function restart() {
+// Opens the record that the address names. If the list does not have it, it is put first.
+async function openLinkedRow(wanted) {
+  const [partition, offset] = view.open.split(":").map(Number);
+  let row = wanted.rows.find((one) => one.partition === partition && one.offset === offset);
+  if (!row) {
+    row = await wanted.loadWhole({ partition, offset }).catch(({ message }) => void (failure = message));
+    if (row) wanted.rows.unshift(row);
+  }
+  if (wanted === list) await (row ? actions.toggle(row) : showRecords());
+}
+
+async function restart() {
   const { topic, from, partition, search } = view;
-  list = new RecordList({ topic, from, partition, search, at: view.offset || view.time });
+  const wanted = new RecordList({ topic, from, partition, search: search.trim(), at: view.offset || view.time });
+  list = wanted;
   failure = "";
   showRecords();
-  load("loadMore");
+  await load("loadMore");
+  if (view.open && wanted === list && wanted.isLoaded) await openLinkedRow(wanted);
 }
 
 async function followLive() {
   for (; ; await pause(LIVE_PERIOD_MS)) {
-    if (view.live && !document.hidden && !loading) await load(list.isLoaded ? "loadNewer" : "loadMore");
+    // New rows would move an open one away.
+    const isPaused = document.hidden || list.rows.some((row) => row.isOpen);
+    if (view.live && !isPaused && !loading) await load(list.isLoaded ? "loadNewer" : "loadMore");
   }
 }
 
@@ -144,7 +162,7 @@ async function followLive() {
 
 const paged = pagedTable((_, row) => (firstGroup = row ?? firstGroup));
 
-function showTopic({ partitions, records, bytes: size, rate: perSecond, complete, groups }) {
+function showTopic({ partitions, records, bytes: size, rate: perSecond, complete, groups, has_authorizer: hasAuthorizer }) {
   const least = complete ? "" : "≥ ";
   show("figures", present([
     counted(partitions, "partition"),
@@ -155,14 +173,15 @@ function showTopic({ partitions, records, bytes: size, rate: perSecond, complete
   controls.partition.max = partitions - 1;
   if (!groups) return show("groups", aside("Asking the coordinators…"));
   const nameOf = (group) => [
-    h("a", { href: `./#${new URLSearchParams({ groups: group.name.slice(0, 60), open: group.key })}` },
+    h("a", { href: `./#${new URLSearchParams({ groups: [...group.name].slice(0, 60).join(""), open: group.key })}` },
       foreign(group.name)),
     h("small", {}, groupState(group), counted(group.members, "member")),
   ];
   show("groups",
     groups.notes.map(note),
     paged("groups", groups, (group) => group.key, [["Group", "name", nameOf], ["Lag", "number", groupLag]]),
-    !groups.count && aside("No group has an offset or an assignment in this topic."));
+    hasAuthorizer ? aside("Groups that you may not describe are hidden.")
+      : !groups.count && aside("No group has an offset or an assignment in this topic."));
 }
 
 async function followTopic() {
@@ -184,6 +203,7 @@ for (const [name, control] of Object.entries(controls)) {
     if (control.value === "time" && !time.value) time.value = localTime(new Date(Date.now() - 3600000)).slice(0, 19);
     changeView({ [name]: control.value, offset: offset.value, time: Math.max(0, new Date(time.value).getTime()) });
     if (name === "format") return redrawRecords();
+    changeView({ open: "" });
     clearTimeout(typing);
     if (name === "from") restart();
     else typing = setTimeout(restart, TYPING_PAUSE_MS);

@@ -31,8 +31,10 @@ export async function followLogin(path, response) {
 }
 
 async function logOut() {
-  await send("logout", { method: "POST" });
-  location.assign("login");
+  document.querySelector("main").hidden = true;
+  const isDone = await send("logout", { method: "POST" }).then(() => true, () => false);
+  if (isDone) return location.assign("login");
+  document.getElementById("user").firstChild.textContent = "The node does not respond, so you are still logged in. ";
 }
 
 session.then(({ principal }) => {
