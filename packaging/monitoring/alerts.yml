@@ -69,6 +69,15 @@ groups:
           description: "The quorum tolerates one failure less. Restart no other controller."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/voter-down.md
 
+      - alert: CastellanTwoVoters
+        expr: max by (job) (kafka_server_raftmetrics_number_of_voters) == 2
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The quorum of {{ $labels.job }} has only two voters."
+          description: "It tolerates no failure. Add a third voter, and restart no controller until then."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/voter-down.md
+
       - alert: CastellanQuorumUnstable
         expr: max by (job) (increase(kafka_controller_kafkacontroller_newactivecontrollerscount[15m])) > 5
         labels: {severity: warning}

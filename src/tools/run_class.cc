@@ -56,6 +56,7 @@ constexpr MainClass main_classes[] = {
 }  // namespace
 
 Result<std::vector<std::string>> command_of_class(const Parsed& parsed) {
+  if (parsed.positionals.empty()) return mistake("kafka-run-class.sh: name a class");
   const bool background = parsed.has("daemon");
   const std::string_view java_class = parsed.positionals.front();
   const auto* found = std::ranges::find(main_classes, java_class.substr(java_class.rfind('.') + 1), &MainClass::name);
@@ -87,6 +88,8 @@ ToolSpec run_class_spec() {
 }
 
 int run_class(Parsed& parsed, Environment& environment) {
+  if (parsed.given.empty() && parsed.positionals.empty())
+    return end_with(1, parsed.usage("name a class").error().message + "\n", environment);
   const auto command = command_of_class(parsed);
   if (!command) return end_with(1, command.error().message + "\n", environment);
   // Under the script's name, so that the tool behaves as Apache Kafka's does.

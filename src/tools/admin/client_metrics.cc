@@ -13,7 +13,7 @@ Result<void> check_client_metrics(Invocation& run) {
   const Parsed& given = run.given;
   if (given.count({"alter", "delete", "describe", "list"}) != 1)
     return given.usage("Command must include exactly one action: --alter, --delete, --describe or --list.");
-  if (!run.has("bootstrap-server")) return mistake("bootstrap-server must be specified.");
+  if (!run.has("bootstrap-server")) return mistake("--bootstrap-server must be specified.");
   TRY_VOID(given.exclude("list", {"name"}));
   for (const FlagName action : FlagNames{"delete", "describe", "list"})
     TRY_VOID(given.exclude(action, {"generate-name", "interval", "match", "metrics"}));

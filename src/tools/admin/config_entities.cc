@@ -54,7 +54,7 @@ Result<void> check_entity_types(const Parsed& given, const Names& types) {
     return mistake("Only 'users' and 'clients' entity types may be specified together");
   if (given.count({"entity-type", "entity-name", "entity-default"}) > 0 &&
       types.size() > given.values("entity-type").size()) {
-    return mistake("entity-{{type,name,default}} should not be used in conjunction with specific entity flags");
+    return mistake("--entity-{{type,name,default}} should not be used in conjunction with specific entity flags");
   }
   return {};
 }
@@ -73,7 +73,7 @@ Result<void> check_entity_names(const Parsed& given, const Entities& entities) {
   const bool has_default = entities.have_quotas() || type == "brokers";
   if (given.has("describe")) {
     if (!has_default && given.has("entity-default"))
-      return mistake("entity-default must not be specified with --describe of {}", type);
+      return mistake("--entity-default must not be specified with --describe of {}", type);
     if (type == "broker-loggers" && !named)
       return mistake("An entity name must be specified with --describe of {}", type);
     return {};

@@ -49,7 +49,7 @@ Result<std::vector<PartitionRule>> partition_rules(const Invocation& run) {
   std::vector<PartitionRule> rules;
   if (run.has("topic-partitions")) {
     if (run.given.count({"topic", "partitions"}) > 0)
-      return mistake("topic-partitions cannot be used with --topic or --partitions");
+      return mistake("--topic-partitions cannot be used with --topic or --partitions");
     for (const std::string& text : split(run.value("topic-partitions"), ',')) {
       TRY(rules.emplace_back(), partition_rule(text));
     }
@@ -58,7 +58,7 @@ Result<std::vector<PartitionRule>> partition_rules(const Invocation& run) {
   TRY(rules.emplace_back().topics, TopicFilter::parse(run.has("topic") ? run.value("topic") : ".*"));
   const auto only = integers(run.list("partitions"));
   if (!only)
-    return mistake("partitions expects a comma separated list of numeric partition ids, but received: {}",
+    return mistake("--partitions expects a comma separated list of numeric partition ids, but received: {}",
                    run.value("partitions"));
   rules.back().only = *only;
   return rules;

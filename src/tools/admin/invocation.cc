@@ -109,7 +109,7 @@ int run_tool(AdminTool (*make)(), Parsed& parsed, Environment& environment) {
       std::ranges::any_of(tool.looking, [&](FlagName flag) { return flag == every_run || run.has(flag); });
   on_interrupt_say(looks ? "Nothing was changed." : tool.what_stays);
   if (const auto checked = tool.check(run); !checked) return run.end(checked);
-  if (run.json() && !looks) return run.end(mistake("json goes with --{}", fmt::join(tool.looking, ", --")));
+  if (run.json() && !looks) return run.end(mistake("--json goes with --{}", fmt::join(tool.looking, ", --")));
   // Where check() has not asked for a cluster, none is needed.
   if (run.given.count({"bootstrap-server", "bootstrap-controller"}) > 0) {
     if (const auto prepared = run.prepare_admin(); !prepared) return run.end(prepared);

@@ -24,7 +24,7 @@ Result<void> check_topics(Invocation& run) {
     run.warn(
         "delete-config option is no longer supported and deprecated since version 4.0. The config will be fully "
         "removed in future releases.\n");
-  if (!run.has("bootstrap-server")) return mistake("bootstrap-server must be specified");
+  if (!run.has("bootstrap-server")) return mistake("--bootstrap-server must be specified");
   if (run.has("describe") && run.has("if-exists")) {
     const size_t named = given.count({"topic", "name", "topic-id"});
     if (named == 0) return given.usage("--topic or --topic-id is required to describe a topic");

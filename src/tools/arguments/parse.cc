@@ -135,10 +135,11 @@ class CallParser {
     if (std::string missing = missing_option(); !missing.empty()) return missing;
     if (!command.instead_of_positional.empty()) {
       if (parsed.holds(with(command.instead_of_positional)) != has_words) return {};
+      if (!has_words && std::ranges::find(command.options, command.instead_of_positional, &Option::name)->is_alias)
+        return fmt::format("argument {} is required", command.positional);
       return fmt::format("give either {} or {}", command.positional, command.instead_of_positional);
     }
-    const bool needs_words = command.words == Command::Words::plain || command.words == Command::Words::rest;
-    if (command.positional.empty() || has_words || !needs_words) return {};
+    if (command.positional.empty() || has_words || command.words != Command::Words::plain) return {};
     return is_native_ ? fmt::format("argument {} is required", command.positional) : "too few arguments";
   }
 

@@ -47,7 +47,7 @@ std::string asked(const Words& arguments, const FeatureLevels& finalized = {{"me
 }
 
 TEST(FeatureArguments, a_flag_stands_for_its_command) {
-  EXPECT_EQ(parse({"--bootstrap-server", "h:1", "--describe"}).command, "describe");
+  EXPECT_EQ(parse({"--bootstrap-server", "h:1", "--describe"}).parsed.command, "describe");
   EXPECT_EQ(asked({"--upgrade", "--feature", "group.version=1"}), "upgrade group=1");
   EXPECT_EQ(asked({"--feature", "group.version=0", "downgrade", "--downgrade", "--force"}), "downgrade group=0");
   EXPECT_EQ(asked({"--command-config", "upgrade", "--downgrade", "--feature", "group.version=0"}), "downgrade group=0");

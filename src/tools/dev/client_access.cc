@@ -74,7 +74,7 @@ Result<void> add_container_listener(const Options& options, int index, LocalNode
   const std::string interface = is_ipv4_address(container.host) ? container.host : "0.0.0.0";
   const auto port = ports.reserve(static_cast<uint16_t>(first == 0 ? 0 : first + index), interface);
   if (!port) {
-    return mistake("container-host: {}. Give a name or an address of this machine, and a free port, as HOST:PORT",
+    return mistake("--container-host: {}. Give a name or an address of this machine, and a free port, as HOST:PORT",
                    port.error().message);
   }
   plan.bound.push_back({"CONTAINER", interface, *port, protocol_of(options)});

@@ -56,7 +56,7 @@ Result<config::ConfigMap> read_topic_settings(const std::string& text) {
   for (const std::string_view part : words::split(text, ',') | std::views::drop(1)) {
     const auto pair = words::split(part, '=', 2);
     if (pair[0].empty() || (pair.size() == 1 && !value))
-      return mistake("topic is '{}'. Give each setting as KEY=VALUE, such as orders:6,cleanup.policy=compact", text);
+      return mistake("--topic is '{}'. Give each setting as KEY=VALUE, such as orders:6,cleanup.policy=compact", text);
     if (pair.size() == 1) *value += fmt::format(",{}", part);
     else value = &(settings[std::string(pair[0])] = pair[1]);
   }
@@ -68,7 +68,7 @@ Result<TopicRequest> read_topic(const std::string& text) {
   const auto parts = words::split(std::string_view(text).substr(0, text.find(',')), ':', 2);
   const auto partitions = parts.size() == 2 ? parse_number<int32_t>(parts[1]).value_or(0) : -1;
   if (parts[0].empty() || (parts.size() == 2 && partitions < 1))
-    return mistake("topic is '{}'. Give NAME or NAME:PARTITIONS, such as orders:6", text);
+    return mistake("--topic is '{}'. Give NAME or NAME:PARTITIONS, such as orders:6", text);
   TRY(config::ConfigMap settings, read_topic_settings(text));
   return TopicRequest{std::string(parts[0]), partitions, std::move(settings)};
 }
@@ -77,11 +77,11 @@ Result<TopicRequest> read_topic(const std::string& text) {
 Result<User> read_user(const std::string& text) {
   const auto parts = words::split(text, ':', 2);
   if (parts.size() != 2 || parts[0].empty() || parts[1].empty())
-    return mistake("user needs a name and a password. Give NAME:PASSWORD, such as alice:secret");
-  if (parts[0] == "ANONYMOUS") return mistake("user cannot be ANONYMOUS, which is the nodes' own principal");
+    return mistake("--user needs a name and a password. Give NAME:PASSWORD, such as alice:secret");
+  if (parts[0] == "ANONYMOUS") return mistake("--user cannot be ANONYMOUS, which is the nodes' own principal");
   // super.users separates its entries by semicolons, and trims them.
   if (words::printable(text, text.size()) != text || parts[0].contains(';') || parts[0] != trimmed(parts[0]))
-    return mistake("user cannot have a control character, or a name with a semicolon or with outer spaces");
+    return mistake("--user cannot have a control character, or a name with a semicolon or with outer spaces");
   return User{std::string(parts[0]), std::string(parts[1])};
 }
 
@@ -104,13 +104,13 @@ Result<void> read_access(const Parsed& parsed, Options& options) {
   for (const std::string& text : parsed.values("user")) {
     TRY(User user, read_user(text));
     if (std::ranges::contains(options.users, user.name, &User::name))
-      return mistake("user names {} twice. Give each user once", user.name);
+      return mistake("--user names {} twice. Give each user once", user.name);
     options.users.push_back(std::move(user));
   }
   options.has_tls = parsed.has("tls");
   options.has_acls = parsed.has("acls");
   if (options.has_acls && options.users.empty())
-    return mistake("acls needs users. Add --user admin:PASSWORD for the super user, and one --user for each client");
+    return mistake("--acls needs users. Add --user admin:PASSWORD for the super user, and one --user for each client");
   if (const auto text = parsed.find("container-host")) {
     TRY(options.container, read_container_address(*text));
   }
@@ -120,10 +120,10 @@ Result<void> read_access(const Parsed& parsed, Options& options) {
 Result<void> read_output(const Parsed& parsed, Options& options) {
   options.prints_json = parsed.has("json");
   const auto logs = parsed.find("logs");
-  if (logs == "") return mistake("logs is empty. Name a folder, or - for standard output");
+  if (logs == "") return mistake("--logs is empty. Name a folder, or - for standard output");
   options.logs_to_console = logs == "-";
   if (options.logs_to_console && options.prints_json)
-    return mistake("logs - and --json both write to standard output. Give --logs a folder");
+    return mistake("--logs - and --json both write to standard output. Give --logs a folder");
   if (logs && !options.logs_to_console) options.logs_folder = *logs;
   return {};
 }
@@ -131,9 +131,9 @@ Result<void> read_output(const Parsed& parsed, Options& options) {
 Result<void> add_override(const std::string& text, config::ConfigMap& overrides) {
   const auto parts = words::split(text, '=', 2);
   const std::string_view key = trimmed(parts[0]);
-  if (parts.size() != 2 || key.empty()) return mistake("override is '{}'. Give KEY=VALUE", text);
+  if (parts.size() != 2 || key.empty()) return mistake("--override is '{}'. Give KEY=VALUE", text);
   const auto* managed = std::ranges::find(managed_keys, key, &ManagedKey::key);
-  if (managed != std::end(managed_keys)) return mistake("override cannot set {}. {}", key, managed->remedy);
+  if (managed != std::end(managed_keys)) return mistake("--override cannot set {}. {}", key, managed->remedy);
   overrides.insert_or_assign(std::string(key), std::string(parts[1]));
   return {};
 }
@@ -150,11 +150,11 @@ Result<Options> read_options(const Parsed& parsed) {
   }
   options.data_folder = parsed.find("data").value_or("");
   if (parsed.has("data") && options.data_folder.empty())
-    return mistake("data is empty. Name a folder, or omit the option for a temporary folder");
+    return mistake("--data is empty. Name a folder, or omit the option for a temporary folder");
   for (const std::string& text : parsed.values("topic")) {
     TRY(TopicRequest topic, read_topic(text));
     if (std::ranges::contains(options.topics, topic.name, &TopicRequest::name))
-      return mistake("topic names {} twice. Give each topic once", topic.name);
+      return mistake("--topic names {} twice. Give each topic once", topic.name);
     options.topics.push_back(std::move(topic));
   }
   for (const std::string& text : parsed.values("override")) TRY_VOID(add_override(text, options.overrides));
@@ -164,7 +164,7 @@ Result<Options> read_options(const Parsed& parsed) {
   options.reads_commands = parsed.has("control");
   options.stops_on_eof = options.reads_commands || parsed.has("stop-on-eof");
   options.timeout = std::chrono::seconds(parsed.integer("timeout", options.timeout.count()));
-  if (options.timeout.count() < 1) return mistake("timeout is {}. Give at least 1s", options.timeout.count());
+  if (options.timeout.count() < 1) return mistake("--timeout is {}. Give at least 1s", options.timeout.count());
   return options;
 }
 

@@ -97,7 +97,7 @@ Result<int64_t> reset_duration(const Invocation& run, const std::string& text) {
   auto duration = parse_duration(text);
   if (duration || !run.is_native()) return duration;
   if (!parse_number<int64_t>(text)) duration = usage::parse_long_time(text, std::chrono::milliseconds(1));
-  if (!duration) return mistake("by-duration: '{}' is not a duration such as 30m, 1h, 7d or PT1H30M", text);
+  if (!duration) return mistake("--by-duration: '{}' is not a duration such as 30m, 1h, 7d or PT1H30M", text);
   return duration;
 }
 

@@ -14,7 +14,7 @@ Result<void> check_groups(Invocation& run) {
   if (!run.has("list")) return run.given.usage("Command must include exactly one action: --list.");
   if (run.has("group-type") &&
       !contains({"CLASSIC", "CONSUMER", "SHARE", "STREAMS"}, upper_case(run.value("group-type"))))
-    return mistake("group-type must be a valid group type.");
+    return mistake("--group-type must be a valid group type.");
   for (const FlagName flag : FlagNames{"consumer", "share", "streams"})
     TRY_VOID(run.given.exclude(flag, {"consumer", "group-type", "protocol", "share", "streams"}));
   run.defaults["default.api.timeout.ms"] = "30000";

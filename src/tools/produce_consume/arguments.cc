@@ -35,7 +35,7 @@ std::vector<Option> with_client_options(std::vector<Option> own) {
 
 Result<ConfigMap> client_properties(const Parsed& parsed, ConfigMap defaults,
                                     std::initializer_list<const char*> ignored_keys) {
-  if (parsed.integer("timeout", 1) <= 0) return mistake("timeout must be positive");
+  if (parsed.integer("timeout", 1) <= 0) return mistake("--timeout must be positive");
   ConfigMap properties;
   if (const auto file = parsed.find("command-config")) {
     TRY(properties, read_properties_file(*file));
@@ -43,7 +43,7 @@ Result<ConfigMap> client_properties(const Parsed& parsed, ConfigMap defaults,
   }
   for (const std::string& pair : parsed.values("command-property")) {
     const size_t equals = pair.find('=');
-    if (equals == std::string::npos) return mistake("command-property takes KEY=VALUE");
+    if (equals == std::string::npos) return mistake("--command-property takes KEY=VALUE");
     TRY_VOID(check_client_key(std::string_view(pair).substr(0, equals)));
     properties[pair.substr(0, equals)] = pair.substr(equals + 1);
   }

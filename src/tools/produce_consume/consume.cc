@@ -124,7 +124,7 @@ Result<void> check_start_offset(const Selection& selection, const OffsetRanges& 
   int64_t highest_end = 0;
   for (const auto& [partition, range] : ranges) highest_end = std::max(highest_end, range.end);
   if (selection.start_offset > highest_end && selection.end_time == latest_offset)
-    return mistake("offset {} is after the end, which is offset {}.", *selection.start_offset, highest_end);
+    return mistake("--offset {} is after the end, which is offset {}.", *selection.start_offset, highest_end);
   return {};
 }
 

@@ -36,7 +36,7 @@ Result<RecordFormat> RecordFormat::parse(std::string_view format) {
   for (size_t at = format.find('%'); at != format.npos; at = format.find('%')) {
     const std::string_view letter = format.substr(at + 1, 1);
     if (letter.empty() || !std::string_view("tpokvshTdKVS%").contains(letter))
-      return mistake("format has the unknown field '%{}'. The fields are %t %p %o %k %v %h %T %d %K %V %%", letter);
+      return mistake("--format has the unknown field '%{}'. The fields are %t %p %o %k %v %h %T %d %K %V %%", letter);
     pieces.push_back({unescaped(format.substr(0, at)), letter.front()});
     format.remove_prefix(at + 2);
   }

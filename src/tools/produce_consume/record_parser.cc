@@ -25,12 +25,12 @@ Result<RecordParser> RecordParser::of_options(const Parsed& parsed) {
   parser.is_empty_null_ = parsed.has("empty-as-null");
   parser.key_ = parsed.find("key");
   if (const auto separator = parsed.find("key-separator")) parser.key_separator_ = unescaped(*separator);
-  if (parser.key_separator_ == "") return mistake("key-separator must not be empty");
-  if (parsed.integer("partition", 0) < 0) return mistake("partition must not be negative");
+  if (parser.key_separator_ == "") return mistake("--key-separator must not be empty");
+  if (parsed.integer("partition", 0) < 0) return mistake("--partition must not be negative");
   if (parsed.has("partition")) parser.partition_ = parsed.integer("partition", 0);
   for (const std::string& header : parsed.values("header")) {
     const size_t equals = header.find('=');
-    if (equals == std::string::npos) return mistake("header takes KEY=VALUE, not '{}'", header);
+    if (equals == std::string::npos) return mistake("--header takes KEY=VALUE, not '{}'", header);
     parser.fixed_headers_.push_back({header.substr(0, equals), header.substr(equals + 1)});
   }
   return parser;

@@ -87,8 +87,7 @@ Result<client::ClusterOptions> options_for_controllers(const AdminConnection& co
   options.controllers = true;
   options.bootstrap.clear();
   for (const auto& node : quorum.nodes) {
-    if (!node.listeners.empty())
-      options.bootstrap.push_back({node.listeners.front().host, node.listeners.front().port});
+    for (const auto& listener : node.listeners) options.bootstrap.push_back({listener.host, listener.port});
   }
   if (options.bootstrap.empty())
     return mistake("The cluster does not name its controllers. Give --bootstrap-controller.");

@@ -125,7 +125,7 @@ Result<void> check_producer_options(const Parsed& given, Environment& environmen
   }
   TRY_VOID(check_addresses(given, "bootstrap-server"));
   if (given.value("line-reader", line_reader_class) == line_reader_class) return {};
-  return mistake("line-reader {}: this tool runs no Java classes; it has {}", given.value("line-reader"),
+  return mistake("--line-reader {}: this tool runs no Java classes; it has {}", given.value("line-reader"),
                  line_reader_class);
 }
 

@@ -136,7 +136,7 @@ Result<std::unique_ptr<Formatter>> make_formatter(std::string_view java_class, c
     if (kind.formatter == name) return std::make_unique<CoordinatorFormatter>(kind);
     known.append(", ").append(kind.formatter);
   }
-  return mistake("formatter {}: this tool runs no Java classes. It has {}{{{}}}.", java_class, package, known);
+  return mistake("--formatter {}: this tool runs no Java classes. It has {}{{{}}}.", java_class, package, known);
 }
 
 }  // namespace castellan::cli::records

@@ -43,7 +43,7 @@ class ShareGroupMeasure {
     TRY(const int32_t threads, given_.number("threads", 1));
     if (interval_ <= 0) return mistake("Reporting interval must be greater than 0.");
     if (threads < 1 || threads > threads_max)
-      return mistake("threads is {}, and must be from 1 to {}.", threads, threads_max);
+      return mistake("--threads is {}, and must be from 1 to {}.", threads, threads_max);
     TRY_VOID(date(0));
     TRY(const ConfigMap properties, share_perf_properties(given_));
     TRY(const ConsumerSettings common, read_consumer_settings(properties, true));

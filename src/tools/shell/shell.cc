@@ -103,7 +103,7 @@ void Shell::run(std::vector<std::string> words) {
 Result<Json> Shell::as_json(std::span<const std::string> words) const {
   const std::string name = words.empty() ? "" : words.front();
   const bool texts = name == "cat" || name == "tree";
-  if (!texts && name != "find" && name != "ls") return mistake("json goes with one of the commands cat, find, ls and tree");
+  if (!texts && name != "find" && name != "ls") return mistake("--json goes with one of the commands cat, find, ls and tree");
   const size_t depth = name == "cat" ? 0 : name == "ls" ? 1 : any_number;
   Json rows = Json::array();
   for (const std::string& target : here_or(words.subspan(1))) {

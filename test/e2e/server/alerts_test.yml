@@ -28,6 +28,7 @@ tests:
       - {series: 'kafka_log_logmanager_offlinelogdirectorycount{job="a"}', values: 0x10 1x20}
       - {series: 'castellan_damaged_partitions{job="a"}', values: 0x10 1x20}
       - {series: 'castellan_isolated_partitions{job="a"}', values: 0x10 1x20}
+      - {series: 'kafka_server_raftmetrics_number_of_voters{job="a"}', values: 3x10 2x20}
       - {series: 'process_open_fds{job="a"}', values: 100x10 990x20}
       - {series: 'castellan_certificate_valid_seconds{job="a"}', values: 9000000x10 3600x20}
     promql_expr_test:
@@ -39,6 +40,7 @@ tests:
           - {labels: '{alertname="CastellanNoActiveController"}', value: 1}
           - {labels: '{alertname="CastellanNodeWithoutQuorum"}', value: 1}
           - {labels: '{alertname="CastellanVoterDown"}', value: 1}
+          - {labels: '{alertname="CastellanTwoVoters"}', value: 1}
           - {labels: '{alertname="CastellanBrokerHangs"}', value: 1}
           - {labels: '{alertname="CastellanQuorumUnstable"}', value: 1}
           - {labels: '{alertname="CastellanMetadataStandsStill"}', value: 1}

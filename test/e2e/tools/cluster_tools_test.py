@@ -56,7 +56,7 @@ class Tools(unittest.TestCase):
         quorum.start()
         wait_until(lambda: "is ready to serve" in broker.log_text(), 120, broker.log_tail)
         unregister = ("cluster", "unregister", "--bootstrap-controller", quorum.bootstrap_controllers, "--id", "101")
-        self.run_tool(*unregister)
+        self.run_tool(*unregister, "--force")
         wait_until(lambda: "it takes part again after a restart" in broker.log_text(), 120, broker.log_tail)
         # This one does not remember whom it took out, and would take it in again: it is the broker that does not ask.
         controller.restart()

@@ -10,7 +10,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.node import Node
 from lib.operating import castellan
-from lib.runbook import Page
+from lib.runbook import Runbook
 
 AUTHORIZER = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -29,7 +29,7 @@ class OneCluster(unittest.TestCase):
         castellan(f"topics create orders --partitions 2 --config retention.ms=1000000 {self.at}")
 
     def test_the_commands_of_the_page_protect_and_bound_topics(self):
-        page, server = Page("../topic-policies"), {"HOST:PORT": self.node.bootstrap}
+        page, server = Runbook("../topic-policies"), {"HOST:PORT": self.node.bootstrap}
         page.run("protected.topics=", server)
         self.assertIn("castellan.policy.protected.topics", castellan(f"topics delete orders {self.at}", 1))
         page.run("partitions.max", server)

@@ -43,7 +43,7 @@ class Pages(PageCase):
     def test_two_clicks_show_why_a_partition_has_changed_its_leader(self):
         castellan(f"topics create moved --replica-assignment 2:1:3,1:2:3 {self.at}")
         self.cluster.node(2).restart()
-        self.open("")
+        self.open("#topics=moved")
         self.press("topics", "moved")
         self.see("topics", "History of this topic")
         self.browser.run("document.querySelector('#topics a[href*=\"partition=0\"]').focus()")
