@@ -56,7 +56,7 @@ const std::vector<Option>& connection_options() {
   static const std::vector<Option> options{
       {.name = "--bootstrap-server", .value = "BOOTSTRAP_SERVER", .exclusive_group = 1, .help = "A comma-separated list of host:port pairs of brokers."},
       {.name = "--bootstrap-controller", .value = "BOOTSTRAP_CONTROLLER", .exclusive_group = 1, .help = "A comma-separated list of host:port pairs of controllers."},
-      {.name = "--command-config", .value = "COMMAND_CONFIG", .help = "A file with client properties. For add-controller, the configuration file of the new controller."}};
+      {.name = "--command-config", .value = "COMMAND_CONFIG", .help = "A file with client properties."}};
   return options;
 }
 

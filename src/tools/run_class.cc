@@ -82,7 +82,8 @@ ToolSpec run_class_spec() {
                                 {.name = "--help", .help = "Shows the help."}},
                     .positional = "CLASS [ARGUMENT...]",
                     .words = Command::Words::rest}},
-      .script = {.usage = "usage: kafka-run-class.sh [-daemon] [-name NAME] [-loggc] CLASS [ARGUMENT...]"},
+      .script = {.usage = "usage: kafka-run-class.sh [-daemon] [-name NAME] [-loggc] CLASS [ARGUMENT...]",
+                 .names_mistakes = true},
       .native = {.examples = {{"Run the storage tool by its Java class",
                                "castellan run-class kafka.tools.StorageTool random-uuid"}}}};
 }

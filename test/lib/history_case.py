@@ -75,6 +75,8 @@ class HistoryCase(unittest.TestCase):
 
         at = f"-b {self.quorum.broker.bootstrap}"
         changes = history(f"--kind topic,setting,acl,quota,user {at}")
+        # `lead_with` creates topics of its own.
+        changes = [one for one in changes if not one["resource"].startswith(("not-on-", "by-"))]
         acl = "allow User:carol from * Read on Topic orders"
         self.assertEqual(
             [(one["principal"], one["property"], one["old"], one["new"]) for one in changes if one["resource"]],

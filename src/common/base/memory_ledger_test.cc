@@ -27,13 +27,23 @@ TEST(MemoryLedger, no_client_takes_the_reserve_and_the_cluster_may_take_the_rest
 
 TEST(MemoryLedger, small_claims_wait_behind_a_large_one_of_their_owner) {
   MemoryLedger ledger(40 * mib, 0);
-  ledger.apply({"alice", 0, 20 * mib});
+  ledger.apply({"alice", 0, 30 * mib});
   const auto large = ledger.enqueue({"alice", 0, 3 * mib});
   const auto small = ledger.enqueue({"alice", 0, mib});
-  const auto other = ledger.enqueue({"bob", 0, 10 * mib});
+  const auto other = ledger.enqueue({"bob", 0, 3 * mib});
   EXPECT_EQ(ledger.serve(), Tickets{other});
-  ledger.apply({"alice", 20 * mib, 0});
+  ledger.apply({"alice", 30 * mib, 0});
   EXPECT_EQ(ledger.serve(), (Tickets{large, small}));
+}
+
+TEST(MemoryLedger, a_frame_can_still_grow_when_its_owner_gets_no_further_one) {
+  for (const size_t frame : {mib, 2 * mib, 2 * mib + 1, 3 * mib}) {
+    MemoryLedger ledger(128 * mib, 0);
+    size_t held = 0;
+    for (; ledger.fits({"alice", 0, frame}); held += frame) ledger.apply({"alice", 0, frame});
+    EXPECT_GT(held, 96 * mib) << "the share does not depend on the size of the frames";
+    EXPECT_TRUE(ledger.fits({"alice", frame, 3 * frame}));
+  }
 }
 
 TEST(MemoryLedger, a_holder_passes_the_waiters_that_need_its_memory) {

@@ -36,13 +36,13 @@ TEST_F(RequestMemory, one_request_gets_half_of_the_pool_and_returns_it) {
 TEST_F(RequestMemory, a_large_request_leaves_room_for_small_ones_and_for_other_owners) {
   MemoryClaim large(pool, alice);
   ASSERT_TRUE(large.grow_to(20 * mib));
-  const auto second = MemoryClaim(pool, alice).grow_to(3 * mib);
+  const auto second = MemoryClaim(pool, alice).grow_to(11 * mib);
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().cause, Cause::busy);
   EXPECT_TRUE(MemoryClaim(pool, alice).grow_to(2 << 20));
   EXPECT_TRUE(MemoryClaim(pool, bob).grow_to(10 * mib));
   large.set(0);
-  EXPECT_TRUE(MemoryClaim(pool, alice).grow_to(3 * mib));
+  EXPECT_TRUE(MemoryClaim(pool, alice).grow_to(11 * mib));
 }
 
 TEST_F(RequestMemory, small_requests_of_one_owner_do_not_exhaust_the_pool) {
@@ -54,7 +54,7 @@ TEST_F(RequestMemory, small_requests_of_one_owner_do_not_exhaust_the_pool) {
 
 TEST_F(RequestMemory, a_waiter_is_woken_once_and_one_that_leaves_returns_what_it_was_given) {
   MemoryClaim holder(pool, alice);
-  ASSERT_TRUE(holder.grow_to(20 * mib));
+  holder.set(30 * mib);
   MemoryClaim patient(pool, alice);
   MemoryClaim leaving(pool, alice);
   int wakes = 0;

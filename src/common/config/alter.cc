@@ -98,8 +98,17 @@ int64_t topic_integer(const ConfigMap& after, const ServerConfig& server, std::s
   return std::get<int64_t>(broker_value_for_topic(server, name));
 }
 
+// Refuses a rule for one topic or one broker, where it would have no effect.
+Result<void> refuse_topic_policy(const ConfigMap& changed) {
+  for (const auto& [name, value] : changed) {
+    if (name.starts_with("castellan.policy.")) return fail(ErrorCode::INVALID_CONFIG, "{} applies to the whole cluster. Set it with --broker-defaults.", name);
+  }
+  return {};
+}
+
 Result<void> validate_topic(const ConfigMap& before, const ConfigMap& after, const ServerConfig& server) {
   const ConfigMap changed = changed_settings(before, after);
+  TRY_VOID(refuse_topic_policy(changed));
   for (const auto& [name, value] : changed) {
     if (!find_key(Scope::topic, name)) return fail(ErrorCode::INVALID_CONFIG, "Unknown topic config name: {}", name);
   }
@@ -202,6 +211,7 @@ Result<void> validate_settings(const Resource& resource, const ConfigMap& before
     case ResourceType::TOPIC: return validate_topic(before, after, server);
     case ResourceType::GROUP: return validate_group(after, server);
     case ResourceType::CLIENT_METRICS: return validate_client_metrics(after);
+    case ResourceType::BROKER: return resource.name.empty() ? Result<void>{} : refuse_topic_policy(changed_settings(before, after));
     default: return {};
   }
 }

@@ -69,7 +69,7 @@ hidden("castellan.unclean.recovery.timeout.ms", INT, "30000", LOW, read_only, at
 hidden("castellan.logging.format", STRING, "text", LOW, read_only, one_of("text,json"),
     "Format of the node's log lines. json writes one object per line, with timestamp, level, logger, node id and message."),
 hidden("castellan.policy.protected.topics", STRING, "", LOW, cluster_wide, topic_pattern(),
-    "Regular expression for the whole names of topics that cannot be deleted."),
+    "Regular expression for the whole names of topics that cannot be deleted. Their records can still be deleted."),
 hidden("castellan.policy.exempt.topics", STRING, "", LOW, cluster_wide, topic_pattern(),
     "Regular expression for the whole names of topics to which no bound of castellan.policy applies. It ends no protection from deletion."),
 hidden("castellan.policy.partitions.min", INT, "-1", LOW, cluster_wide, at_least(-1),

@@ -40,7 +40,8 @@ Result<void> TopicPolicy::check_deletion(const std::string& topic) const {
   if (!server_ || (protected_topics_ && !protected_topics_->matches(topic))) return {};
   constexpr config::TextKey rule = "castellan.policy.protected.topics";
   return fail(ErrorCode::POLICY_VIOLATION,
-              "Topic {} is protected from deletion by {}={}. To delete it, first change that setting of the cluster.",
+              "Topic {} is protected from deletion by {}={}. To delete it, first change or delete that setting with "
+              "'castellan configs alter --broker-defaults'.",
               topic, std::string_view(rule), server_->values.text(rule));
 }
 

@@ -36,7 +36,8 @@ struct TopicPolicies : testing::Test {
     ASSERT_EQ(set(4, "", "castellan.policy." + name, value), "");
   }
   std::string remove(const std::string& topic) {
-    const wire::DeleteTopicsRequest request{.topics = {{.topic_id = cluster.image.topics.by_name(topic)->id.value}}};
+    const wire::DeleteTopicsRequest request{.topics = {{.topic_id = cluster.image.topics.by_name(topic)->id.value}},
+                                            .timeout_ms = 1000};
     return refusal_in(cluster.call<wire::DeleteTopicsResponse>(request).responses.at(0));
   }
   std::string reassign(const std::vector<int32_t>& replicas) {
@@ -56,6 +57,15 @@ TEST_F(TopicPolicies, a_protected_topic_is_not_deleted_until_the_rule_changes) {
   EXPECT_EQ(remove("older"), "");
   rule("protected.topics", "");
   EXPECT_EQ(remove("old"), "");
+}
+
+TEST_F(TopicPolicies, a_rule_for_one_broker_or_one_topic_is_refused) {
+  for (const auto& [type, name] : {std::pair<int8_t, std::string>{4, "1"}, {2, "old"}}) {
+    wire::IncrementalAlterConfigsRequest request;
+    request.resources.push_back({type, name, {{.name = "castellan.policy.protected.topics", .value = "old"}}});
+    const auto result = cluster.call<wire::IncrementalAlterConfigsResponse>(request).responses.at(0);
+    EXPECT_TRUE(result.error_message.value_or("").contains("--broker-defaults")) << name;
+  }
 }
 
 TEST_F(TopicPolicies, a_new_topic_is_within_each_bound) {
@@ -85,7 +95,7 @@ TEST_F(TopicPolicies, an_older_topic_may_come_nearer_and_not_go_farther) {
   EXPECT_EQ(set(2, "old", "retention.ms", "20"), "");
   EXPECT_TRUE(set(2, "old", "retention.ms", "19").contains("retention.ms.min"));
   EXPECT_TRUE(set(2, "old", "retention.bytes", "999").contains("retention.bytes.min"));
-  const wire::CreatePartitionsRequest more{.topics = {{"old", 4, std::nullopt}}};
+  const wire::CreatePartitionsRequest more{.topics = {{"old", 4, std::nullopt}}, .timeout_ms = 1000};
   EXPECT_TRUE(refusal_in(cluster.call<wire::CreatePartitionsResponse>(more).results.at(0)).contains("partitions.max"));
   EXPECT_TRUE(reassign({1, 2, 3}).contains("replication.factor.max"));
   EXPECT_EQ(reassign({1, 2}), "");

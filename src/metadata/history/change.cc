@@ -8,6 +8,7 @@
 #include <chrono>
 #include <format>
 
+#include "common/base/control_characters.h"
 #include "common/config/log_word.h"
 
 namespace castellan::history {
@@ -27,7 +28,7 @@ Result<Enum> parse_name(std::span<const std::string_view> names, std::string_vie
 }  // namespace
 
 std::string Change::text() const {
-  // Users choose the values of settings. This library has escaped their texts within all other values.
+  // Users choose the values of settings. This library has quoted their texts within all other values.
   const auto shown = [this](const std::optional<std::string>& value) {
     return !value ? "(none)" : kind == Kind::setting ? config::log_word(*value) : *value;
   };
@@ -40,7 +41,8 @@ std::string Change::text() const {
     line += fmt::format(": {} {} -> {}", kind == Kind::setting ? config::log_word(property) : property, shown(before),
                         shown(after));
   if (!settings.empty()) line += ", and the settings " + settings;
-  return reason.empty() ? line : fmt::format("{}, because {}", line, reason);
+  if (!reason.empty()) line += ", because " + reason;
+  return escape_control_characters(line);
 }
 
 bool Filter::matches(const Change& change) const {

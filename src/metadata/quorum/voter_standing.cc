@@ -24,8 +24,8 @@ std::string standing_text(VoterStanding before, VoterStanding now, const raft::V
     }
     return fmt::format(
         "node {} is no voter with its directory id {}: the voters' entry for it names directory id {}, another disk. It follows as an observer, and the entry counts "
-        "for nothing. If that disk is gone, remove it with remove-controller --controller-id {} --controller-directory-id {}, and add this one with add-controller",
-        self.id, self.directory, listed, self.id, listed);
+        "for nothing. If that disk is gone, run: castellan quorum replace {}",
+        self.id, self.directory, listed, self.id);
   }
   if (now != VoterStanding::none) return "";
   std::vector<raft::ReplicaKey> keys;

@@ -28,7 +28,7 @@ TEST(VoterStanding, what_is_wrong_is_told_with_the_way_out) {
   EXPECT_NE(removed.find("node 3 is no voter any more"), std::string::npos) << removed;
   EXPECT_NE(removed.find("add-controller"), std::string::npos) << removed;
   const std::string replaced = standing_text(VoterStanding::voter, VoterStanding::other_directory, voters(NodeId{3}, elsewhere), self, true);
-  EXPECT_NE(replaced.find(fmt::format("remove-controller --controller-id 3 --controller-directory-id {}", elsewhere)), std::string::npos) << replaced;
+  EXPECT_NE(replaced.find("castellan quorum replace 3"), std::string::npos) << replaced;
 }
 
 TEST(VoterStanding, a_replica_that_no_leader_can_add_is_told_to_recover) {

@@ -17,7 +17,7 @@ namespace castellan::node {
 
 namespace {
 
-constexpr std::string_view format_it = "format it with kafka-storage format";
+constexpr std::string_view format_it = "format it with castellan storage format -c FILE -t CLUSTER_ID. Add --no-initial-controllers if it replaces a lost disk";
 constexpr std::string_view format_added = "when it was added to log.dirs, format it with kafka-storage format --ignore-formatted; when a disk is to be there, mount it";
 
 struct Seen {

@@ -231,6 +231,9 @@ AdminTool configs_tool() {
                                  "--broker-defaults --ip-defaults")},
           .examples = {
               {"Keep a topic's records for one day", "castellan configs alter orders --add-config retention.ms=1d"},
+              {"Protect topics from deletion. This replaces the former expression",
+               "castellan configs alter --broker-defaults --add-config "
+               "'castellan.policy.protected.topics=ledger|audit-.*'"},
               {"Show all settings of broker 1", "castellan configs describe --broker 1 --all"}}}};
 }
 

@@ -234,7 +234,10 @@ AdminTool topics_tool() {
                               {"Show the partitions that have a replica out of sync. castellan doctor shows why",
                                "castellan topics describe --under-replicated-partitions"},
                               {"Delete the records of a topic, and keep the topic", "castellan topics empty payments"},
-                              {"Delete a topic", "castellan topics delete payments"}}}};
+                              {"Delete a topic", "castellan topics delete payments"},
+                              {"Protect the topics that match a regular expression from deletion",
+                               "castellan configs alter --broker-defaults --add-config "
+                               "'castellan.policy.protected.topics=ledger|audit-.*'"}}}};
 }
 
 }  // namespace castellan::cli::admin

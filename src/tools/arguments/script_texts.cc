@@ -106,7 +106,7 @@ std::string shell_help(const ToolSpec& spec) {
   for (const Option* option : options_of(spec, nullptr, Dialect::shell)) {
     if (option->name == "--help") continue;
     const char* comma = option->short_name.empty() ? "" : ", ";
-    text += fmt::format("  {:<27}{}\n",
+    text += fmt::format("  {:<26} {}\n",
                         fmt::format("{}{}{} {}", option->name, comma, option->short_name, option->value), option->help);
   }
   return text;

@@ -5,6 +5,7 @@
 
 #include <fmt/ranges.h>
 
+#include "common/base/control_characters.h"
 #include "common/config/log_word.h"
 #include "common/config/values.h"
 #include "metadata/history/folder_history.h"
@@ -92,10 +93,10 @@ class HistoryPrinter {
     TRY(auto options, options_for_controllers(given));
     ClusterSource source(make_quorum_reader(std::move(options), [] { return false; }), environment_.err);
     if (const auto start = source.rewind(); !start) {
-      if (given.options.controllers) return unexpected(start.error());
       return mistake(
-          "{}\nThe history comes from the controllers. If their listener needs another address or login, "
-          "give --bootstrap-controller and --command-config. A broker's web page shows the history too.",
+          "{}\nThe history comes from the controllers, whose listener can differ from the brokers'. Give its address "
+          "with --bootstrap-controller, and its login with --command-config. For a listener without security, that is "
+          "--command-config /dev/null. On a node's machine, --directory reads its files instead.",
           start.error().message);
     }
     return source.read_changes(finder_, parsed_.has("follow"), [this] {
@@ -121,8 +122,9 @@ class HistoryPrinter {
     }
     constexpr auto layout = "{:<24}  {:>8}  {:<20}  {}\n";
     if (is_first) environment_.out << fmt::format(layout, "TIME", "OFFSET", "PRINCIPAL", "CHANGE");
+    const std::string principal = change.author ? config::log_word(change.author->principal) : "-";
     environment_.out << fmt::format(layout, history::time_text(change.time), change.offset.value,
-                                    change.author ? config::log_word(change.author->principal) : "-", change.text());
+                                    escape_control_characters(principal), change.text());
   }
 
   const Parsed& parsed_;

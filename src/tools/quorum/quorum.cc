@@ -167,7 +167,7 @@ ToolSpec quorum_spec() {
             with_connection({{.name = "--status", .help = "Shows the leader, the voters and the observers."},
                              {.name = "--replication", .help = "Shows the log end offset and the lag of each replica."},
                              {.name = "--human-readable", .help = "With --replication, shows how long ago each time was."}, json_option})},
-           {"add-controller", "Adds a controller to the voters.",
+           {"add-controller", "Adds a controller to the voters. --command-config names that controller's configuration file.",
             with_connection({{.name = "--dry-run", .help = "Shows the planned change, and changes nothing."}})},
            {"remove-controller", "Removes a controller from the voters.",
             with_connection({{.name = "--controller-id", .short_name = "-i", .value = "CONTROLLER_ID", .required = true, .help = "The id of the controller to remove."},

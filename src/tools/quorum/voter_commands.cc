@@ -176,8 +176,8 @@ std::vector<Command> voter_commands() {
   constexpr std::array helps{
       "Makes a running controller a voter. Finds its directory id and its address, and waits until it has caught up.",
       "Removes a voter, unless the quorum would lose its majority.",
-      "Replaces a voter whose disk is lost. First format the new disk with 'castellan storage format "
-      "--no-initial-controllers', and start the node.",
+      "Replaces a voter whose disk is lost. First format the new disk with 'castellan storage format -c FILE -t "
+      "CLUSTER_ID --no-initial-controllers', and start the node. 'castellan cluster cluster-id' prints the id.",
       "Makes a voter the leader of the quorum, and so the active controller."};
   const std::vector<Option> options = with_connection(
       {{.name = "--dry-run", .help = "Checks the steps against the cluster, and prints them. Changes nothing."},

@@ -267,8 +267,9 @@ TEST(MetadataShellArguments, that_contradict_each_other_are_refused) {
   io::MemoryFileSystem files;
   const std::vector<std::pair<std::vector<std::string>, std::string>> cases{
       {{"-s", "/x", "-C", "1@localhost:1"}, "give either a file"},
-      {{"-C", "1@localhost:1", "--bootstrap-controller=localhost:2"}, "-C and --bootstrap-controller mean the same"},
-      {{"-s", "/x", "-c", "/y"}, "-c is for the connection"},
+      {{"-C", "1@localhost:1", "--bootstrap-controller=localhost:2"},
+       "--controllers and --bootstrap-controller mean the same"},
+      {{"-s", "/x", "-c", "/y"}, "--config is for the connection"},
       {{"-s", "/x", "--at-offset", "x"}, "'x' is not an offset"},
       {{"-C"}, "-C needs a value"},
       {{"-C", "1@localhost"}, "localhost is no address"},

@@ -96,7 +96,7 @@ ToolSpec storage_spec() {
          {.name = "--feature", .short_name = "-f", .value = "FEATURE", .repeated = true, .help = "The initial level of one feature, as feature=level."},
          {.name = "--standalone", .short_name = "-s", .exclusive_group = voters, .help = "Makes this controller the only voter of a dynamic quorum."},
          {.name = "--no-initial-controllers", .short_name = "-N", .exclusive_group = voters, .help = "Formats a node that will join an existing dynamic quorum."},
-         {.name = "--initial-controllers", .short_name = "-I", .value = "INITIAL_CONTROLLERS", .exclusive_group = voters, .help = "The initial voters of a dynamic quorum, each as id@hostname:port:directory. Give the same list on every node."},
+         {.name = "--initial-controllers", .short_name = "-I", .value = "INITIAL_CONTROLLERS", .exclusive_group = voters, .help = "The initial voters of a dynamic quorum, each as id@host:port:directory-id. random-uuid makes a directory id. Give the same list on every node."},
          {.name = "--metadata-version", .value = "METADATA_VERSION", .help = "The same as --release-version. Also accepts the number of a level.", .is_alias = true},
          {.name = "--release-software", .value = "RELEASE_SOFTWARE", .help = "The same as --release-version.", .is_alias = true},
          {.name = "--controller-quorum-voters", .value = "CONTROLLER_QUORUM_VOTERS", .help = "The same as --initial-controllers, but the directory ids are optional.", .is_alias = true}}},

@@ -63,7 +63,7 @@ class Tools(unittest.TestCase):
         wait_until(lambda: get(controller, "/metrics")[0] == 200, 120, controller.log_tail)
         wait_until(lambda: answered(controller, "BrokerHeartbeat") >= 3, 120, "the broker was refused again and again")
         self.assertEqual(answered(controller, "BrokerRegistration"), 0)
-        self.assertIn("Broker ID 101 is not currently registered", self.run_tool(*unregister, code=1))
+        self.assertIn("Broker ID 101 is not currently registered", self.run_tool(*unregister, "--force", code=1))
         broker.kill()
         broker.start()
         wait_until(lambda: broker.log_text().count("broker 101 registered with epoch") == 2, 120, broker.log_tail)

@@ -72,11 +72,12 @@ class Classes(unittest.TestCase):
     def test_what_cannot_be_run_is_one_line(self):
         for line, words in (
             ("com.example.Main", "no JVM here to run 'com.example.Main'"),
-            ("-name", "name a class"),
+            ("-name x", "name a class"),
             ("-daemon kafka.tools.StorageTool", "-daemon applies only to"),
             ("kafka.tools.StorageTool random-uuid > /dev/full", "could not be written"),
         ):
             self.assertRegex(script(f"kafka-run-class.sh {line}", code=1), rf"^.*{words}.*\n$")
+        self.assertIn("-name needs a value", script("kafka-run-class.sh -name", code=1))
 
     def test_a_server_that_is_started_by_its_class_is_found_and_stopped(self):
         number = 1_000_000_000 + os.getpid()  # nothing else on this machine is to be stopped
