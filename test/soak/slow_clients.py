@@ -13,7 +13,7 @@ from lib import messages, wire
 
 TOPIC = "stalled"
 PARTITIONS = 200
-STALLED_PER_NODE = 60  # of each kind
+STALLED_PER_NODE = 160  # of each kind. The frames of that many producers exceed the pool of a node with 256 MiB.
 BATCH = wire.record_batch([(None, bytes(14_000))])
 LARGE_BATCH = wire.record_batch([(None, bytes(900_000))])
 CONFIGS = {"retention.bytes": "1000000", "segment.bytes": "1048576", "file.delete.delay.ms": "0"}

@@ -1,8 +1,4 @@
 "background.threads",
-"castellan.policy.retention.bytes.max",
-"castellan.policy.retention.bytes.min",
-"castellan.policy.retention.ms.max",
-"castellan.policy.retention.ms.min",
 "controller.quorum.append.linger.ms",
 "delete.records.purgatory.purge.interval.requests",
 "fetch.purgatory.purge.interval.requests",

@@ -14,6 +14,18 @@ constexpr std::string_view topics_without_bounds[] = {"__consumer_offsets", "__t
                                                       "__share_group_state", "__remote_log_metadata"};
 constexpr int64_t unlimited_retention = INT64_MAX;
 
+// No topic's name has a comma, so one outside of braces and brackets separates the items of a list.
+Result<config::TopicPattern> compile_topic_list(std::string text) {
+  std::erase(text, ' ');
+  int depth = 0;
+  for (char& c : text) {
+    if (c == '{' || c == '[') ++depth;
+    else if (c == '}' || c == ']') --depth;
+    else if (c == ',' && depth == 0) c = '|';
+  }
+  return config::TopicPattern::compile(text);
+}
+
 bool has_policy_key(const config::ConfigMap& settings) {
   constexpr std::string_view prefix = "castellan.policy.";
   const auto first = settings.lower_bound(prefix);
@@ -31,8 +43,8 @@ struct TopicPolicy::Quantity {
 TopicPolicy::TopicPolicy(const config::ServerConfig& file, const config::ConfigMap& cluster) {
   if (!has_policy_key(cluster) && !has_policy_key(file.given)) return;
   server_ = file.with_dynamic(cluster, {});
-  protected_topics_ = config::TopicPattern::compile(server_->values.text("castellan.policy.protected.topics"));
-  exempt_topics_ = config::TopicPattern::compile(server_->values.text("castellan.policy.exempt.topics"));
+  protected_topics_ = compile_topic_list(server_->values.text("castellan.policy.protected.topics"));
+  exempt_topics_ = compile_topic_list(server_->values.text("castellan.policy.exempt.topics"));
 }
 
 Result<void> TopicPolicy::check_deletion(const std::string& topic) const {
@@ -85,19 +97,21 @@ Result<void> TopicPolicy::check_settings(const std::string& topic, const config:
   if (!has_bounds(topic)) return {};
   const config::TopicConfig to = config::topic_config(*server_, after);
   // A topic that is only compacted has no retention.
-  if (!to.delete_) return {};
+  const auto is_only_compacted = [](const config::TopicConfig& one) { return one.compact && !one.delete_; };
+  if (is_only_compacted(to)) return {};
   const auto from = before != nullptr ? std::optional(config::topic_config(*server_, *before)) : std::nullopt;
-  const auto check_retention = [&](const Quantity& quantity, int64_t config::TopicConfig::* field) {
+  const auto check_retention = [&](std::string_view name, config::IntegerKey min, config::IntegerKey max,
+                                   int64_t config::TopicConfig::* field) {
     const auto value_in = [field](const config::TopicConfig& one) {
-      return one.*field < 0 ? unlimited_retention : one.*field;
+      return one.*field < 0 || !one.delete_ ? unlimited_retention : one.*field;
     };
-    return check(topic, quantity, from && from->delete_ ? std::optional(value_in(*from)) : std::nullopt, value_in(to));
+    return check(topic, {name, min, max},
+                 from && !is_only_compacted(*from) ? std::optional(value_in(*from)) : std::nullopt, value_in(to));
   };
-  TRY_VOID(check_retention({"retention.ms", "castellan.policy.retention.ms.min", "castellan.policy.retention.ms.max"},
+  TRY_VOID(check_retention("retention.ms", "castellan.policy.retention.ms.min", "castellan.policy.retention.ms.max",
                            &config::TopicConfig::retention_ms));
-  return check_retention(
-      {"retention.bytes", "castellan.policy.retention.bytes.min", "castellan.policy.retention.bytes.max"},
-      &config::TopicConfig::retention_bytes);
+  return check_retention("retention.bytes", "castellan.policy.retention.bytes.min",
+                         "castellan.policy.retention.bytes.max", &config::TopicConfig::retention_bytes);
 }
 
 const TopicPolicy& topic_policy(const Context& context) {

@@ -55,6 +55,8 @@ TEST_F(TopicPolicies, a_protected_topic_is_not_deleted_until_the_rule_changes) {
   rule("exempt.topics", ".*");
   EXPECT_TRUE(remove("old").contains("castellan.policy.protected.topics=pay.*|old"));
   EXPECT_EQ(remove("older"), "");
+  rule("protected.topics", "pay, ol{1,2}d");
+  EXPECT_NE(remove("old"), "") << "a list";
   rule("protected.topics", "");
   EXPECT_EQ(remove("old"), "");
 }
@@ -78,6 +80,8 @@ TEST_F(TopicPolicies, a_new_topic_is_within_each_bound) {
   EXPECT_TRUE(refusal_in(cluster.create_assigned("a", {{1}}, brief)).contains("factor.min allows at least 2"));
   EXPECT_TRUE(refusal_in(cluster.create_topic("a", 4, 2)).contains("would be 604800000")) << "the default counts";
   EXPECT_TRUE(refusal_in(cluster.create_topic("a", 4, 2, {}, {{"retention.ms", "-1"}})).contains("unlimited"));
+  const config::ConfigMap never_cleaned{{"retention.ms", "1000"}, {"cleanup.policy", ""}};
+  EXPECT_TRUE(refusal_in(cluster.create_topic("a", 4, 2, {}, never_cleaned)).contains("unlimited"));
   EXPECT_FALSE(cluster.image.topics.by_name("a"));
   EXPECT_EQ(refusal_in(cluster.create_topic("a", 4, 2, {}, brief)), "");
   EXPECT_EQ(refusal_in(cluster.create_topic("table", 4, 2, {}, {{"cleanup.policy", "compact"}})), "");

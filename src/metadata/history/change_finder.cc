@@ -11,6 +11,16 @@
 
 namespace castellan::history {
 
+namespace {
+
+constexpr std::string_view has_left_isr = "has left the ISR";
+
+NodeId node_of(const std::optional<std::string>& text) {
+  return NodeId{parse_number<int32_t>(text.value_or("")).value_or(-1)};
+}
+
+}  // namespace
+
 void ChangeFinder::begin_batch(WallTime time) {
   time_ = time;
   if (!first_time_) first_time_ = time;
@@ -66,6 +76,7 @@ void ChangeFinder::add_voter_changes(const raft::VoterSet& before, const raft::V
 void ChangeFinder::on_control_records(const QuorumState& before, const raft::ControlRecords& records, Offset base) {
   // The later records of a request are dropped when the quorum writes records of its own.
   author_.reset();
+  flush();
   const size_t first = pending_.size();
   if (records.leader_change) {
     pending_.push_back({Kind::leader, ResourceType::cluster, "", -1, "quorum leader",
@@ -85,38 +96,61 @@ void ChangeFinder::on_control_records(const QuorumState& before, const raft::Con
   pending_.resize(first);
 }
 
-// The log has no reasons, but the record that has caused an election is in the same batch or transaction.
-std::string ChangeFinder::reason_for_leader(const Change& change, const image::Image& after) const {
-  const image::Partition* partition = after.topics.partition(change.resource, change.partition);
-  if (partition == nullptr) return {};
-  const auto id_of = [](const auto& text) { return NodeId{parse_number<int32_t>(text.value_or("")).value_or(-1)}; };
-  const NodeId old = id_of(change.before), now = id_of(change.after);
-  if (now != no_node && partition->recovery() == image::LeaderRecoveryState::RECOVERING)
-    return "no replica was known to be complete, and an unclean election chose it";
-  if (old == no_node) return change.author ? "an election was requested" : fmt::format("broker {} can lead", now);
+// Returns why the former leader could not stay, or an empty text if nothing in the metadata says so.
+std::string ChangeFinder::reason_for_departure(const Change& change, const image::Image& after) const {
+  const NodeId old = node_of(change.before);
   const image::BrokerRegistration* broker = after.cluster.broker(old);
   if (broker == nullptr) return fmt::format("broker {} was unregistered", old);
   if (restarted_.contains(old)) return fmt::format("broker {} has started again", old);
   if (broker->in_controlled_shutdown) return fmt::format("broker {} was shutting down", old);
   if (broker->fenced) return fmt::format("broker {} was fenced: it had stopped, or lost the controller", old);
+  const image::Partition* partition = after.topics.partition(change.resource, change.partition);
+  if (partition == nullptr) return {};
   if (!image::contains(partition->replicas(), old)) return fmt::format("a reassignment has removed broker {}", old);
-  if (!broker->has_online_directory(partition->directory_of(old)))
-    return fmt::format("the replica of broker {} went offline", old);
-  if (!image::contains(partition->isr(), old)) return fmt::format("broker {} has left the ISR", old);
+  if (broker->has_online_directory(partition->directory_of(old))) return {};
+  return fmt::format("the replica of broker {} went offline", old);
+}
+
+// The log has no reasons, but the record that has caused an election is in the same batch or transaction, or in the
+// last slice of the same change.
+std::string ChangeFinder::reason_for_leader(const Change& change, const image::Image& after) const {
+  const image::Partition* partition = after.topics.partition(change.resource, change.partition);
+  if (partition == nullptr) return {};
+  const NodeId old = node_of(change.before), now = node_of(change.after);
+  if (now != no_node && partition->recovery() == image::LeaderRecoveryState::RECOVERING)
+    return "no replica was known to be complete, and an unclean election chose it";
+  if (old == no_node) return change.author ? "an election was requested" : fmt::format("broker {} can lead", now);
+  if (std::string reason = reason_for_departure(change, after); !reason.empty()) return reason;
+  if (!image::contains(partition->isr(), old)) return fmt::format("broker {} {}", old, has_left_isr);
   if (change.author) return "an election was requested";
   return partition->replicas().front() == now ? fmt::format("broker {} is the preferred replica", now) : "";
 }
 
 void ChangeFinder::end_batch(const image::Replay& after) {
+  constexpr int64_t longest_sliced_change_ms = 10'000;
   if (after.in_transaction()) return;
   for (Change& change : pending_) {
     if (!filter_.matches(change)) continue;
     if (change.kind == Kind::leader) change.reason = reason_for_leader(change, after.tip());
+    waiting_.push_back(std::move(change));
+  }
+  for (; !waiting_.empty(); waiting_.pop_front()) {
+    Change& change = waiting_.front();
+    const int64_t age_ms = time_.milliseconds - change.time.milliseconds;
+    if (change.reason.ends_with(has_left_isr) && age_ms >= 0 && age_ms <= longest_sliced_change_ms) {
+      std::string reason = reason_for_departure(change, after.tip());
+      if (reason.empty()) break;
+      change.reason = std::move(reason);
+    }
     visit_(std::move(change));
   }
   pending_.clear();
   restarted_.clear();
   first_of_request_ = first_of_transaction_ = 0;
+}
+
+void ChangeFinder::flush() {
+  for (Change& change : std::exchange(waiting_, {})) visit_(std::move(change));
 }
 
 }  // namespace castellan::history

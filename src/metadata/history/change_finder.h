@@ -8,6 +8,7 @@
 
 #pragma once
 
+#include <deque>
 #include <functional>
 
 #include "metadata/history/change.h"
@@ -37,10 +38,13 @@ class ChangeFinder {
   void on_record(const image::Image& before, const image::MetadataRecord& record, Offset offset);
   void on_control_records(const QuorumState& before, const raft::ControlRecords& records, Offset base);
   void end_batch(const image::Replay& after);
+  // Passes on the changes that wait for their reason. Call it when no further batch is at hand.
+  void flush();
 
  private:
   void complete_from(size_t first, Offset offset, const std::optional<wire::Author>& author);
   void add_voter_changes(const raft::VoterSet& before, const raft::VoterSet& after);
+  std::string reason_for_departure(const Change& change, const image::Image& after) const;
   std::string reason_for_leader(const Change& change, const image::Image& after) const;
 
   const Filter filter_;
@@ -49,6 +53,7 @@ class ChangeFinder {
   WallTime time_;
   std::optional<wire::Author> author_;  // Its count is that of the records which are still to come.
   std::vector<Change> pending_;
+  std::deque<Change> waiting_;       // The first one lacks its reason, which a later slice may give.
   size_t first_of_request_ = 0;      // in pending_
   size_t first_of_transaction_ = 0;  // in pending_
   std::set<NodeId> restarted_;       // by the pending records

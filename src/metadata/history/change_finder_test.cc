@@ -102,6 +102,34 @@ TEST_F(History, a_torn_end_is_no_error_and_a_gap_is_one) {
   EXPECT_TRUE(read().error().message.contains("no intact batch at offset 0"));
 }
 
+TEST_F(History, damage_before_the_end_is_an_error) {
+  const size_t start = bytes.size();
+  write({setting("2")});
+  const size_t last_byte = bytes.size() - 1, magic = start + 16;
+  write({setting("3")});
+  bytes.resize(bytes.size() + 100);
+  EXPECT_EQ(read().value().size(), 4U) << "a preallocated end";
+  for (const size_t at : {last_byte, magic}) {
+    const auto intact = std::exchange(bytes[at], decltype(bytes)::value_type{99});
+    EXPECT_TRUE(read().error().message.contains("no intact batch at")) << at;
+    bytes[at] = intact;
+  }
+}
+
+TEST_F(History, the_last_slice_gives_the_reason_of_the_earlier_ones) {
+  const auto departure = [](int32_t index) {
+    return wire::PartitionChangeRecord{.partition_id = index, .topic_id = orders, .isr = {{2}}, .leader = 2};
+  };
+  const Filter leaders{.kinds = {Kind::leader}};
+  write({departure(0)});
+  EXPECT_TRUE(read(leaders).value().at(0).ends_with("broker 1 has left the ISR"));
+  write({setting("2")});
+  write({departure(1), wire::BrokerRegistrationChangeRecord{.broker_id = 1, .fenced = 1}});
+  const Lines lines = read(leaders).value();
+  ASSERT_EQ(lines.size(), 2U);
+  for (const std::string& line : lines) EXPECT_TRUE(line.contains("broker 1 was fenced")) << line;
+}
+
 TEST(Author, an_invalid_field_is_none) {
   wire::RawTaggedField field = wire::encode_author({"User:a", "10.0.0.1", std::string(5000, 'c'), 300});
   EXPECT_EQ(wire::decode_author({&field, 1}), (wire::Author{"User:a", "10.0.0.1", std::string(1000, 'c'), 300}));

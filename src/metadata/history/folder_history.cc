@@ -40,19 +40,22 @@ Result<BatchReplay> oldest_state(io::FileSystem& files, const std::string& folde
   return replay;
 }
 
-// `visit` returns whether it wants further batches. A torn or unwritten end is no error.
+// `visit` returns whether it wants further batches. It gets no damaged batch. A torn or unwritten end is no error.
 Result<void> read_segment(const io::File& file, const std::function<Result<bool>(const record::BatchView&)>& visit) {
   constexpr size_t first_buffer_bytes = 1 << 20, max_buffer_bytes = 16 << 20;
   Bytes buffer(first_buffer_bytes);
   for (uint64_t position = 0;;) {
     TRY(const size_t size, file.read_at(position, buffer));
     record::BatchScanner scanner(BytesView(buffer).first(size));
-    size_t used = 0;
-    while (const auto batch = scanner.next().value_or(std::nullopt)) {
-      if (!batch->crc_valid()) return {};
-      TRY(const bool wants_more, visit(*batch));
+    auto batch = scanner.next();
+    for (; batch && *batch; batch = scanner.next()) {
+      TRY(const bool wants_more, (*batch)->crc_valid() ? visit(**batch) : true);
       if (!wants_more) return {};
-      used = scanner.position();
+    }
+    const size_t used = scanner.position();
+    if (!batch) {
+      if (std::ranges::all_of(scanner.remaining(), [](auto byte) { return byte == decltype(byte){}; })) return {};
+      return fail(ErrorCode::CORRUPT_MESSAGE, "a segment has no intact batch at byte {}", position + used);
     }
     if (size < buffer.size() || (used == 0 && buffer.size() >= max_buffer_bytes)) return {};
     if (used == 0) buffer.resize(buffer.size() * 4);
@@ -73,16 +76,18 @@ Result<Offset> read_folder_history(io::FileSystem& files, const std::string& fol
     is_over = batch.next_offset() > end.value || is_cancelled();
     if (is_over || batch.next_offset() <= replay.next_offset().value) return !is_over;
     if (batch.base_offset() > replay.next_offset().value)
-      return fail(ErrorCode::CORRUPT_MESSAGE, "{} has no intact batch at offset {}", folder, replay.next_offset());
+      return fail(ErrorCode::CORRUPT_MESSAGE, "there is no intact batch at offset {}", replay.next_offset());
     TRY_VOID(replay.add_log_batch(batch, Offset{INT64_MAX - 1}, &finder));
-    return true;
+    is_over = replay.next_offset() >= end;
+    return !is_over;
   };
   for (size_t at = 0; at < bases.size() && !is_over; ++at) {
     if (at + 1 < bases.size() && bases[at + 1] <= start.value) continue;
     const std::string path = io::join(folder, log::segment_file_name(bases[at], log::log_suffix));
     TRY(const auto file, files.open(path, io::OpenMode::read_only));
-    TRY_VOID(read_segment(*file, visit));
+    if (const auto read = read_segment(*file, visit); !read) return unexpected(read.error().with_context(path));
   }
+  finder.flush();
   return start;
 }
 

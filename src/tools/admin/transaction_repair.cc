@@ -6,6 +6,7 @@
 #include "client/admin/topics.h"
 #include "client/admin/transactions.h"
 #include "protocol/wire/messages/list_transactions_response.h"
+#include "tools/admin/full_view.h"
 
 namespace castellan::cli::admin {
 
@@ -81,9 +82,11 @@ Result<void> raise_epoch(Admin& admin, const std::string& id, const std::map<int
 
 Result<void> repair_transactions(Invocation& run) {
   Admin& admin = run.admin();
+  TRY_VOID(require_full_view(admin, security::AclResourceType::TOPIC));
   TRY(const Topics topics, all_topics(admin));
   std::vector<TransactionListing> listed;
   if (const auto state = topics.by_name.find(transaction_state_topic); state != topics.by_name.end()) {
+    TRY_VOID(require_full_view(admin, security::AclResourceType::TRANSACTIONAL_ID));
     TRY(listed, list_all_transactions(admin, state->second));
   }
   if (!run.has("yes")) {

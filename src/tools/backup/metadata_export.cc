@@ -13,6 +13,7 @@
 #include "protocol/wire/messages/describe_client_quotas_response.h"
 #include "protocol/wire/messages/describe_user_scram_credentials_request.h"
 #include "protocol/wire/messages/describe_user_scram_credentials_response.h"
+#include "tools/admin/full_view.h"
 
 namespace castellan::cli::admin {
 
@@ -30,7 +31,10 @@ Json own_settings_json(Invocation& run, ResourceType type, const std::string& na
 }
 
 Result<Json> exported_topics(Invocation& run) {
+  TRY_VOID(require_full_view(run.admin(), security::AclResourceType::TOPIC));
   TRY(Topics topics, all_topics(run.admin()));
+  if (topics.by_name.contains("__consumer_offsets"))
+    TRY_VOID(require_full_view(run.admin(), security::AclResourceType::GROUP));
   TRY(const Reassignments moving, list_reassignments(run.admin()));
   // The brokers create these themselves.
   std::erase_if(topics.names, [&](const std::string& name) {

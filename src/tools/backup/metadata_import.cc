@@ -127,10 +127,7 @@ class Import {
     }
     if (const size_t count = file.quotas.entries.size(); count > 0)
       take("set", fmt::format("the quotas of {} entities", count), [&] { return set_quotas(file.quotas); });
-    for (const SettingChange& setting : file.cluster_settings) {
-      take("set", fmt::format("{}={} for all brokers", setting.key, *setting.value),
-           [&] { return alter_configs(admin_, ResourceType::BROKER, "", {setting}); });
-    }
+    TRY_VOID(add_cluster_settings(file.cluster_settings));
     if (const size_t count = file.acls.creations.size(); count > 0)
       take("add", fmt::format("{} ACL(s)", count), [&] { return create_acls(file.acls); });
     if (!file.users.empty()) {
@@ -165,6 +162,21 @@ class Import {
       if (done && !is_dry_run_) created.push_back(topic.name);
     }
     if (!created.empty()) until_topics_known(admin_, created, [](const Topic& topic) { return topic.error_code == 0; });
+    return {};
+  }
+
+  Result<void> add_cluster_settings(const std::vector<SettingChange>& settings) {
+    TRY(const Settings present, describe_configs(admin_, ResourceType::BROKER, {""}).front());
+    for (const SettingChange& setting : settings) {
+      const std::string what = fmt::format("{}={} for all brokers", setting.key, setting.value.value_or(""));
+      const auto own = std::ranges::find(present, setting.key, &Setting::name);
+      if (own == present.end()) {
+        take("set", what, [&] { return alter_configs(admin_, ResourceType::BROKER, "", {setting}); });
+      } else if (own->value != setting.value) {
+        run_.print("Is {} here, and is not changed: {}\n", run_.for_output(own->value.value_or("set")),
+                   run_.for_output(what));
+      }
+    }
     return {};
   }
 

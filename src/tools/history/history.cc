@@ -72,7 +72,9 @@ class HistoryPrinter {
 
   Result<void> run() {
     TRY_VOID(parsed_.exclude("follow", {"directory"}));
-    TRY_VOID(parsed_.has("directory") ? read_directory() : read_cluster());
+    const auto read = parsed_.has("directory") ? read_directory() : read_cluster();
+    finder_.flush();
+    TRY_VOID(read);
     say_reach();
     if (!has_changes_) environment_.err << "No change matches.\n";
     return {};
@@ -155,7 +157,7 @@ ToolSpec history_spec() {
       {.name = "--follow",
        .short_name = "-f",
        .exclusive_group = 2,
-       .help = "Then prints each new change, until Ctrl-C."},
+       .help = "Then prints each new change, until Ctrl-C or until the quorum has no leader."},
       {.name = "--json", .help = "Prints one JSON object for each change, also with the client's address and id."},
       {.name = "--directory",
        .value = "DIR",

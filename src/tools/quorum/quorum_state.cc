@@ -3,6 +3,7 @@
 
 #include "tools/quorum/quorum_state.h"
 
+#include <map>
 #include <thread>
 
 #include "protocol/wire/messages/describe_quorum_request.h"
@@ -26,11 +27,19 @@ int64_t latest_fetch_of(const QuorumPartition& quorum) {
   return latest;
 }
 
-QuorumMembers members_since(const QuorumPartition& first, const QuorumPartition& now) {
+// The first fetch of each replica that was seen during a watch.
+using FirstFetches = std::map<std::pair<int32_t, Uuid>, int64_t>;
+
+// Apache Kafka notes a waiting fetch again when it completes, also if its sender has died. So two fetches count.
+QuorumMembers members_since(const QuorumPartition& first, const QuorumPartition& now, FirstFetches& seen) {
+  const auto has_fetched_twice = [&](const wire::DescribeQuorumResponse::ReplicaState& replica) {
+    const int64_t last = replica.last_fetch_timestamp;
+    if (last <= latest_fetch_of(first)) return false;
+    return last > seen.try_emplace({replica.replica_id, replica.replica_directory_id}, last).first->second;
+  };
   const auto member_of = [&](const wire::DescribeQuorumResponse::ReplicaState& replica) {
     const bool leads = replica.replica_id == now.leader_id && std::ranges::contains(now.current_voters, replica);
-    return QuorumMember{replica.replica_id, replica.replica_directory_id,
-                        leads || replica.last_fetch_timestamp > latest_fetch_of(first),
+    return QuorumMember{replica.replica_id, replica.replica_directory_id, leads || has_fetched_twice(replica),
                         replica.log_end_offset >= first.high_watermark};
   };
   QuorumMembers members{.leader = now.leader_id};
@@ -64,15 +73,17 @@ Result<WatchedQuorum> watch_quorum(client::Cluster& cluster, std::optional<int32
     return one.is_running || (observer && one.id != *observer);
   };
   std::optional<QuorumPartition> first;
+  FirstFetches seen;
   for (client::Deadline deadline = client::Deadline::in(longest_silence);; std::this_thread::sleep_for(pause)) {
     TRY(auto response, describe_quorum(cluster));
     TRY(const QuorumPartition now, only_partition_of(response));
     // Each leader has its own clock, and a new one does not know the high watermark at once.
     if (!first || first->leader_epoch != now.leader_epoch || (first->high_watermark < 0 && now.high_watermark >= 0)) {
       first = now;
+      seen.clear();
       deadline = client::Deadline::in(longest_silence);
     }
-    QuorumMembers members = members_since(*first, now);
+    QuorumMembers members = members_since(*first, now, seen);
     const bool knows_all = std::ranges::all_of(members.voters, &QuorumMember::is_running) &&
                            std::ranges::all_of(members.observers, is_known);
     if (knows_all || deadline.over()) return WatchedQuorum{std::move(members), std::move(response.nodes)};

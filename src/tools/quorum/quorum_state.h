@@ -17,7 +17,7 @@ struct WatchedQuorum {
   QuorumMembers members;
   std::vector<wire::DescribeQuorumResponse::Node> addresses;  // of the voters
 };
-// Watches the quorum until each voter and each observer with that id has fetched again, for three seconds at most.
+// Watches the quorum until each voter and each observer with that id has fetched twice, for three seconds at most.
 // The time of a last fetch would not show that a node has just stopped. Without an id, it waits for all observers.
 Result<WatchedQuorum> watch_quorum(client::Cluster& cluster, std::optional<int32_t> observer);
 

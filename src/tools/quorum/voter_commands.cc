@@ -23,6 +23,9 @@ namespace {
 
 constexpr std::array<std::string_view, 4> voter_command_names{"add", "remove", "replace", "transfer-leadership"};
 
+constexpr std::string_view auto_join_advice =
+    "With controller.quorum.auto.join.enable=true, a node adds itself again. Stop such a node before its removal.";
+
 class VoterCommand {
  public:
   VoterCommand(const Parsed& parsed, int32_t id, const AdminConnection& connection, Environment& environment)
@@ -57,8 +60,9 @@ class VoterCommand {
   Result<void> finish(const VoterStep& step) {
     if (!is_dry_run_ || !has_changed_) say(step.text + (has_changed_ ? "" : " Nothing was changed."));
     say((is_dry_run_ && has_changed_ ? "Afterwards: " : "") + quorum_.members.tolerance_text());
-    if (intent_ == VoterIntent::remove && has_changed_ && !is_dry_run_)
-      say(fmt::format("When the node has stopped for good, run: castellan cluster unregister-controller --id {}", id_));
+    if (intent_ != VoterIntent::remove || !has_changed_ || is_dry_run_) return {};
+    say(std::string(auto_join_advice));
+    say(fmt::format("When the node has stopped for good, run: castellan cluster unregister-controller --id {}", id_));
     return {};
   }
 
@@ -73,6 +77,8 @@ class VoterCommand {
   // Returns an empty text after the step, or why it cannot be taken yet.
   Result<std::string> take(const VoterStep& step) {
     using enum VoterStep::Kind;
+    if (step.kind == remove && intent_ == VoterIntent::remove && has_changed_)
+      return mistake("Node {} has become a voter again. {}", id_, auto_join_advice);
     // The address is needed before the old voter is removed, because its entry may be the only source.
     if (step.kind == add || (step.kind == remove && intent_ == VoterIntent::replace)) {
       TRY(std::string obstacle, find_listeners());
@@ -114,6 +120,15 @@ class VoterCommand {
     if (!listeners_.empty()) return "";
     const auto registered = registered_listeners();
     listeners_ = registered.value_or(Listeners());
+    // A registration outlives its node. The other controllers have responded, so this one must too.
+    if (!listeners_.empty()) {
+      const io::Endpoint address{listeners_.front().host, listeners_.front().port};
+      if (const auto versions = ask_api_versions(connection_, address); !versions) {
+        listeners_.clear();
+        return fmt::format("Node {} is no running controller: {}. Check its process.roles.", id_,
+                           versions.error().message);
+      }
+    }
     const auto old = std::ranges::find(quorum_.addresses, id_, &wire::DescribeQuorumResponse::Node::node_id);
     if (listeners_.empty() && old != quorum_.addresses.end()) {
       for (const auto& listener : old->listeners) listeners_.push_back({listener.name, listener.host, listener.port});

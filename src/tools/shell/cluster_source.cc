@@ -92,7 +92,10 @@ Result<void> ClusterSource::walk(Cursor& cursor, bool follows,
 
 Result<void> ClusterSource::read_changes(history::ChangeFinder& finder, bool follows,
                                          const std::function<bool()>& goes_on) {
+  bool has_waited = false;
   TRY_VOID(walk(past_, follows, [&](const record::BatchView* batch) -> Result<bool> {
+    // A fetch without a committed batch shows that no further slice is at hand.
+    if (std::exchange(has_waited, batch == nullptr) && has_waited) finder.flush();
     return batch != nullptr ? apply_one(past_, no_offset_limit, &finder) : goes_on();
   }));
   image_of(past_);

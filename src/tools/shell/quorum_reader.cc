@@ -68,6 +68,8 @@ class TcpQuorumReader final : public QuorumReader {
       download_epoch_ = epoch_;
       wire::FetchSnapshotResponse response;
       TRY(const Bytes body, connection_->ask_for_records(request, response, 0, deadline));
+      // Apache Kafka 4.4 fails to encode a response without bytes, such as SNAPSHOT_NOT_FOUND.
+      if (response.error_code == static_cast<int16_t>(ErrorCode::UNKNOWN_SERVER_ERROR)) return {};
       TRY(const auto* data, only_partition(response, response.topics));
       if (data->error_code == static_cast<int16_t>(ErrorCode::SNAPSHOT_NOT_FOUND)) return {};
       TRY_VOID(check_leader(*data, response.node_endpoints));

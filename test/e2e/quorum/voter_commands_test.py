@@ -10,7 +10,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.node import wait_until
 from lib.operating import castellan, history
-from lib.quorum import Creator, Quorum
+from lib.quorum import Broker, Creator, Quorum
 from lib.voter_commands import change_voters_under_load, replace_disk
 from lib.watching import get, watched
 
@@ -45,6 +45,15 @@ class VoterCommands(unittest.TestCase):
         self.assertIn("give the node.id", castellan(f"quorum add three {self.at}", 1))
         unknown = f"quorum remove-controller -i 9 -d {self.quorum.controllers[0].directory_id} --dry-run {self.at}"
         self.assertIn("There is no voter 9", castellan(unknown.replace("-d ", "-d="), 1))
+
+    def test_a_voter_is_not_replaced_by_a_broker_with_its_node_id(self):
+        self.quorum.controllers[2].kill()
+        broker = self.enterContext(Broker("castellan", 3))
+        broker.properties["controller.quorum.bootstrap.servers"] = self.quorum.bootstrap_controllers
+        broker.format()
+        broker.start()
+        self.assertIn("Node 3 is no running controller", castellan(f"quorum replace 3 --timeout 5 {self.at}", 1))
+        self.assertEqual(len(self.quorum.voter_ids()), 3)
 
     def test_the_tools_show_a_half_replaced_controller(self):
         third = self.quorum.controllers[2]

@@ -64,6 +64,9 @@ class OneCluster(unittest.TestCase):
         self.assertIn("Exists, and is not changed", castellan(f"backup import {file} --offsets {other}"))
         self.assertEqual(json.loads(castellan(f"backup export {other}")), json.loads(exported) | {"scramUsers": []})
 
+        castellan(f"configs alter --broker-defaults --add-config min.insync.replicas=2 {other}")
+        self.assertIn("Is 2 here, and is not changed: min.insync.replicas=1", castellan(f"backup import {file} {other}"))
+
         file.write_text(exported.replace('"orders"', '"wide"').replace('"Deny"', '"Maybe"'))
         self.assertIn("'Maybe' is no permission", castellan(f"backup import {file} {other}", 1))
         file.write_text(exported.replace('"orders"', '"wide"'))
@@ -81,7 +84,23 @@ class OneCluster(unittest.TestCase):
         self.assertIn("does not support", castellan(f"cluster unregister-controller --id 5 {self.at}", 1))
 
 
-class WithoutWrite(unittest.TestCase):
+class WithFewerRights(unittest.TestCase):
+    def test_a_hidden_resource_stops_the_export_and_the_repair(self):
+        node = self.enterContext(Node("castellan", AUTHORIZER | {"super.users": "", "allow.everyone.if.no.acl.found": "true"}))
+        at = f"-b {node.bootstrap}"
+        for topic in ("__consumer_offsets", "__transaction_state"):
+            node.create_topic(topic)
+        for resource, line, named in (
+            ("--topic payments", "backup export", "payments"),
+            ("--group pay --resource-pattern-type prefixed", "backup export", "pay*"),
+            ("--topic payments", "transactions repair --yes", "payments"),
+            ("--transactional-id till", "transactions repair --yes", "till"),
+        ):
+            castellan(f"acls add --allow-principal User:bob --operation All {resource} {at}")
+            self.assertIn(f"{named} from this user", castellan(f"{line} {at}", 1))
+            castellan(f"acls remove --force {resource} {at}")
+            castellan(f"{line} {at}")
+
     def test_produce_names_the_topic(self):
         node = self.enterContext(Node("castellan", AUTHORIZER | {"super.users": "", "allow.everyone.if.no.acl.found": "true"}))
         at = f"-b {node.bootstrap}"
