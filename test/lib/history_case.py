@@ -55,10 +55,17 @@ class HistoryCase(unittest.TestCase):
         """Kills leaders until that node leads."""
         self.quorum.make_lead(self.quorum.controllers[node_id - 1])
 
+    def is_in_each_log(self) -> bool:
+        """Writes a record, and returns whether each controller has an earlier one in a segment."""
+        self.quorum.leader()
+        logs = [(one.data / "__cluster_metadata-0").glob("*.log") for one in self.quorum.controllers]
+        return all(any(b"probe-" in segment.read_bytes() for segment in log) for log in logs)
+
     def change_as_several_users(self, kinds: list[str], broker_kind: str = "castellan") -> None:
         """The first two controllers are Castellan's."""
         self.start(kinds, broker_kind)
         self.lead_with(1)
+        wait_until(self.is_in_each_log, 120, "each controller follows the log, and needs no snapshot", interval=0.5)
         self.change("alice", "topics create orders --partitions 2 --config retention.ms=1000")
         self.change("bob", "configs alter orders --add-config retention.ms=2000", at_controller=True)
         self.change("bob", "acls add --allow-principal User:carol --operation Read --topic orders")
@@ -75,8 +82,8 @@ class HistoryCase(unittest.TestCase):
 
         at = f"-b {self.quorum.broker.bootstrap}"
         changes = history(f"--kind topic,setting,acl,quota,user {at}")
-        # `lead_with` creates topics of its own.
-        changes = [one for one in changes if not one["resource"].startswith(("not-on-", "by-"))]
+        # The quorum's methods create topics of their own.
+        changes = [one for one in changes if not one["resource"].startswith(("not-on-", "by-", "probe-"))]
         acl = "allow User:carol from * Read on Topic orders"
         self.assertEqual(
             [(one["principal"], one["property"], one["old"], one["new"]) for one in changes if one["resource"]],

@@ -309,6 +309,20 @@ TEST(SyncedReplicas, a_leader_whose_sync_does_not_end_resigns_and_returns_afterw
   EXPECT_EQ(cluster.isr("t").size(), 3U);
 }
 
+TEST(SyncedReplicas, a_pause_of_the_process_is_no_hung_sync) {
+  TestCluster cluster(3, {{"replica.lag.time.max.ms", "4000"}});
+  cluster.create_topic("t", {1, 2, 3});
+  ASSERT_EQ(cluster.produce(1, "t", "a"), ErrorCode::NONE);
+  store::Flusher::hold(cluster.partition(1, "t"));
+  ASSERT_EQ(cluster.produce(1, "t", "b", 1), ErrorCode::NONE);
+  cluster.run_for(5200ms);
+  cluster.advance_clock(600s);
+  cluster.pass(1ms);
+  EXPECT_FALSE(cluster.partition(1, "t").replica().has_resigned());
+  cluster.run_for(6s);
+  EXPECT_TRUE(cluster.partition(1, "t").replica().has_resigned());
+}
+
 TEST(SyncedReplicas, truncated_records_do_not_return_from_the_journal) {
   TestCluster cluster(2);
   for (const int32_t broker : {1, 2}) TestBroker::must(cluster.disk(broker).sync_directory("/"));

@@ -9,7 +9,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.guide import Guide
-from lib.three_machines import ADMIN_OPTIONS, ThreeMachines, replicas_of_quorum, voters
+from lib.three_machines import ADMIN_OPTIONS, ThreeMachines, voters
 
 START_LOAD = f"""kafka-topics.sh {ADMIN_OPTIONS} --create --topic numbers --partitions 3
 {{ cat admin.properties; echo enable.idempotence=true; echo retries=2147483647; }} > load.properties

@@ -31,7 +31,9 @@ class VoterCommands(unittest.TestCase):
     def test_each_voter_gets_the_leadership_under_load(self):
         with Creator(self.quorum, pause=0.02) as load:
             for node_id in (1, 2, 3, 1):
-                self.assertIn(f"Node {node_id} is the leader", castellan(f"quorum transfer-leadership {node_id} {self.at}"))
+                self.assertIn(
+                    f"Node {node_id} is the leader", castellan(f"quorum transfer-leadership {node_id} {self.at}")
+                )
                 self.assertEqual(self.quorum.leader().node_id, node_id)
                 load.wait_for_more()
         self.assertIn("Would ask", castellan(f"quorum transfer-leadership 2 --dry-run {self.at}"))

@@ -74,7 +74,9 @@ class StoredState(unittest.TestCase):
     def test_requests_that_have_not_arrived_do_not_lift_the_limit(self):
         self.fill_with_groups()
         for _ in range(30):
-            self.enterContext(self.node.connect()).send_raw(struct.pack(">ihh", 900_000, wire.PRODUCE, 3) + bytes(40_000))
+            self.enterContext(self.node.connect()).send_raw(
+                struct.pack(">ihh", 900_000, wire.PRODUCE, 3) + bytes(40_000)
+            )
         for number in range(300):
             self.assertEqual(self.commit(f"later{number}"), {POLICY_VIOLATION})
 

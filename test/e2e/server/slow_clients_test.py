@@ -11,6 +11,7 @@ import unittest
 from lib import messages, wire
 from lib.node import Node, wait_until
 from lib.runbook import SeparateRoles
+from lib.sharing import Queue
 
 SMALL_POOL = {"castellan.request.memory.max.bytes": str(32 << 20)}
 
@@ -52,6 +53,33 @@ class SlowClients(unittest.TestCase):
         with node.connect(timeout=30) as healthy:
             self.assertEqual(healthy.produce("t", 0, wire.record_batch([(None, bytes(900_000))]))[0], 0)
         self.assertIn("has stopped sending the request", node.log_text())
+
+    def test_slow_producers_that_fit_the_pool_keep_their_connections(self):
+        node = self.enterContext(Node("castellan", SMALL_POOL))
+        node.create_topic("t")
+        for _ in range(20):
+            self.enterContext(node.connect()).send_raw(struct.pack(">ihh", 900_000, wire.PRODUCE, 3) + bytes(40_000))
+        with node.connect(timeout=30) as healthy:
+            self.assertEqual(healthy.produce("t", 0, wire.record_batch([(None, bytes(900_000))]))[0], 0)
+        self.assertNotIn("exceeds the limit", node.log_text())
+
+    def test_share_consumers_that_stop_reading_cost_another_group_no_delivery(self):
+        node = self.enterContext(Node("castellan", SMALL_POOL | {"share.coordinator.state.topic.num.partitions": "1"}))
+        partitions, batch = range(200), wire.record_batch([(None, bytes(14000))])
+        client = self.enterContext(node.connect(timeout=30))
+        slow = Queue(node, "t", len(partitions))
+        other = Queue(node, "other", len(partitions), create=False, topic="t")
+        healthy = self.enterContext(other.member())
+        healthy.settle()
+        self.enterContext(slow.member()).settle()
+        for number in range(12):
+            self.assertEqual(produce_to(client, partitions, batch, 1), {0})
+            member = self.enterContext(slow.member(f"slow{number}"))
+            member.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+            member.send_fetch(MaxWaitMs=500, MaxBytes=50 << 20)
+        taken = []
+        wait_until(lambda: taken.extend(healthy.take(MaxBytes=50 << 20)) or len(taken) >= 200, 60, "records come")
+        self.assertEqual({deliveries for _, _, deliveries in taken}, {1})
 
     def test_idle_consumers_do_not_starve_one_with_many_partitions(self):
         node = self.enterContext(Node("castellan", SMALL_POOL))

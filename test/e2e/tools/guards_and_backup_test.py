@@ -16,6 +16,7 @@ AUTHORIZER = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:ANONYMOUS",
 }
+OPEN_WITHOUT_ACLS = AUTHORIZER | {"super.users": "", "allow.everyone.if.no.acl.found": "true"}
 
 
 class OneCluster(unittest.TestCase):
@@ -65,7 +66,9 @@ class OneCluster(unittest.TestCase):
         self.assertEqual(json.loads(castellan(f"backup export {other}")), json.loads(exported) | {"scramUsers": []})
 
         castellan(f"configs alter --broker-defaults --add-config min.insync.replicas=2 {other}")
-        self.assertIn("Is 2 here, and is not changed: min.insync.replicas=1", castellan(f"backup import {file} {other}"))
+        self.assertIn(
+            "Is 2 here, and is not changed: min.insync.replicas=1", castellan(f"backup import {file} {other}")
+        )
 
         file.write_text(exported.replace('"orders"', '"wide"').replace('"Deny"', '"Maybe"'))
         self.assertIn("'Maybe' is no permission", castellan(f"backup import {file} {other}", 1))
@@ -86,7 +89,7 @@ class OneCluster(unittest.TestCase):
 
 class WithFewerRights(unittest.TestCase):
     def test_a_hidden_resource_stops_the_export_and_the_repair(self):
-        node = self.enterContext(Node("castellan", AUTHORIZER | {"super.users": "", "allow.everyone.if.no.acl.found": "true"}))
+        node = self.enterContext(Node("castellan", OPEN_WITHOUT_ACLS))
         at = f"-b {node.bootstrap}"
         for topic in ("__consumer_offsets", "__transaction_state"):
             node.create_topic(topic)
@@ -102,11 +105,12 @@ class WithFewerRights(unittest.TestCase):
             castellan(f"{line} {at}")
 
     def test_produce_names_the_topic(self):
-        node = self.enterContext(Node("castellan", AUTHORIZER | {"super.users": "", "allow.everyone.if.no.acl.found": "true"}))
+        node = self.enterContext(Node("castellan", OPEN_WITHOUT_ACLS))
         at = f"-b {node.bootstrap}"
         node.create_topic("orders")
-        castellan(f"acls add --allow-principal User:ANONYMOUS --operation Describe --topic '*' {at}")
-        castellan(f"acls add --allow-principal User:ANONYMOUS --operation ClusterAction --operation Describe --cluster {at}")
+        allow = f"acls add {at} --allow-principal User:ANONYMOUS --operation Describe"
+        castellan(f"{allow} --topic '*'")
+        castellan(f"{allow} --operation ClusterAction --cluster")
         self.assertIn("needs Write on the topic orders", castellan(f"produce orders {at}", 1, "one\n"))
 
 

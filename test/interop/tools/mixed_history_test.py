@@ -18,7 +18,7 @@ class MixedHistory(HistoryCase):
         at = f"-b {self.quorum.broker.bootstrap}"
         self.change("alice", "topics create later")
         self.assertEqual([one["principal"] for one in history(f"topic later {at}")], [None])
-        segment = self.quorum.controllers[2].data / "__cluster_metadata-0" / f"{0:020}.log"
+        segment = max((self.quorum.controllers[2].data / "__cluster_metadata-0").glob("*.log"))
         self.assertIn(b"User:alice", segment.read_bytes())
         dump = kafka_tools.run("kafka-dump-log", "--cluster-metadata-decoder", "--files", str(segment))
         self.assertIn("REMOVE_TOPIC_RECORD", dump)

@@ -49,7 +49,9 @@ class Pages(PageCase):
         self.browser.run("document.querySelector('#topics a[href*=\"partition=0\"]').focus()")
         self.browser.press_enter()
         wait_until(lambda: self.browser.run("Boolean(document.getElementById('changes'))"), 30, "the timeline")
-        self.see("changes", "partition 0: leader 2 -> 1, because broker 2 was shutting down.* created with 2 partitions")
+        self.see(
+            "changes", "partition 0: leader 2 -> 1, because broker 2 was shutting down.* created with 2 partitions"
+        )
         self.assertIn("User:ANONYMOUS", self.text("changes"))
         self.see("reach", "The log reaches back to 20")
         self.assert_fits_a_phone()
@@ -115,7 +117,10 @@ class Pages(PageCase):
             key = json.dumps({"keytype": "SCHEMA", "subject": schema, "version": 1}).encode()
             value = json.dumps(entry, separators=(",", ":")).encode()
             self.node.produce("_schemas", 0, wire.record_batch([(key, value)]))
-        framed = [b"\0" + struct.pack(">i", 7) + b"\x06\x0a\x0b\x0c", b"\0" + struct.pack(">i", 100001) + b"\xc0\x9a\x0c"]
+        framed = [
+            b"\0" + struct.pack(">i", 7) + b"\x06\x0a\x0b\x0c",
+            b"\0" + struct.pack(">i", 100001) + b"\xc0\x9a\x0c",
+        ]
         self.write("typed", 0, *framed, b"1234", b"\x0b\x10\x05\x0c\x18\x01")
         self.open("records#topic=typed")
         self.see("records", r"\b100000\b.*0x060a0b0c")

@@ -50,13 +50,15 @@ void Flusher::require_durable(Partition& partition) {
 // The heartbeats continue while a disk hangs, and a leader's followers have nothing to complain of.
 bool Flusher::watch(Partition& partition) {
   FlushState& flush = partition.flush_;
-  const MonotonicTime now = context_.now().monotonic;
   const bool waits = partition.awaits_durable_end();
   const int64_t end = waits ? partition.durable_end() : -1;
-  if (std::exchange(flush.watched_end, end) != end) flush.watched_since = now;
-  const auto waited = std::chrono::duration_cast<std::chrono::milliseconds>(now - flush.watched_since);
+  // The clock would also count a pause of the process, for which the disk is not to blame. A pause is one interval.
+  flush.watched_intervals = std::exchange(flush.watched_end, end) == end ? flush.watched_intervals + 1 : 0;
+  const auto waited =
+      flush.watched_intervals * context_.server().milliseconds("replica.high.watermark.checkpoint.interval.ms");
   // A flush that fails has its own message and resignation.
-  const bool hangs = waits && !flush.failed && waited > context_.server().milliseconds("replica.lag.time.max.ms");
+  const bool hangs = waits && !flush.failed && flush.watched_intervals > 1 &&
+                     waited > context_.server().milliseconds("replica.lag.time.max.ms");
   if (hangs && !flush.hangs) {
     context_.lines.complain(fmt::format(
         "{} commits no records here, because the disk of {} has not ended a sync for {} ms. Check that disk",

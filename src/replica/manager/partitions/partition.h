@@ -54,9 +54,9 @@ struct Reopening;
 struct FlushState {
   int64_t required = 0;  // flush.messages or flush.ms: no record below is acknowledged before it is on disk
   partition::SyncProgress progress;
-  // Flusher::watch has seen records wait behind this durable end since that time.
+  // Flusher::watch has seen records wait behind this durable end for that many intervals.
   int64_t watched_end = -1;
-  MonotonicTime watched_since;
+  int64_t watched_intervals = 0;
   bool hangs = false;
   // After a move, a crash brings the old folder back until its new name is on disk. Meanwhile only what was flushed
   // there counts as flushed.
