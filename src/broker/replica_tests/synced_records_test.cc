@@ -11,6 +11,7 @@
 #include "protocol/wire/messages/broker_registration_response.h"
 #include "protocol/wire/messages/config_record.h"
 #include "protocol/wire/messages/remove_topic_record.h"
+#include "replica/manager/directories/adoption.h"
 
 namespace castellan::broker {
 namespace synced_records_test {
@@ -254,6 +255,24 @@ TEST_F(SyncedRecords, a_stray_of_a_partition_that_is_still_assigned_gets_the_ent
   const std::string stray = "/data/" + log::folder_name({"t", 0}, log::FolderKind::stray, Uuid{1, 2});
   lose_power([&](auto& /*image*/) { TestBroker::must(disk_->rename("/data/t-0", stray)); });
   EXPECT_EQ(log::Log::open(*disk_, stray, {.is_partition = true}, {}).value()->log_end_offset(), 7);
+}
+
+TEST_F(SyncedRecords, a_folder_that_an_adoption_displaces_gets_its_entries) {
+  produce(4);
+  const std::string stray = "/data/" + log::folder_name({"t", 0}, log::FolderKind::stray, Uuid{1, 2});
+  std::string displaced;
+  lose_power([&](auto& /*image*/) {
+    TestBroker::must(disk_->make_directories(stray));
+    store::AdoptionPlan plan{.log_dirs = {"/data"}};
+    auto& adoption = plan.adoptions.emplace_back();
+    adoption.name = {"t", 0};
+    adoption.stray = stray;
+    adoption.directory = "/data";
+    adoption.displaced = {"/data/t-0"};
+    Prng prng(1);
+    displaced = store::adopt(*disk_, plan, prng).value().at(0).stray;
+  });
+  EXPECT_EQ(log::Log::open(*disk_, displaced, {.is_partition = true}, {}).value()->log_end_offset(), 7);
 }
 
 TEST_F(SyncedRecords, a_folder_that_an_operator_moves_after_a_crash_gets_its_entries) {
