@@ -35,7 +35,7 @@ TEST(VoterStanding, a_replica_that_no_leader_can_add_is_told_to_recover) {
   const raft::ReplicaKey self{NodeId{3}, here};
   const raft::VoterSet alone({raft::Voter{.key = {NodeId{3}, elsewhere}}});
   EXPECT_TRUE(standing_text(VoterStanding::unknown, VoterStanding::other_directory, alone, self, false).contains("castellan quorum recover"));
-  EXPECT_TRUE(standing_text(VoterStanding::unknown, VoterStanding::other_directory, alone, self, true).contains("remove-controller"));
+  EXPECT_TRUE(standing_text(VoterStanding::unknown, VoterStanding::other_directory, alone, self, true).contains("quorum replace"));
 }
 
 }  // namespace voter_standing_test

@@ -61,7 +61,7 @@ TEST_F(DirectoriesTest, one_that_is_not_formatted_is_refused_with_the_way_out) {
     const auto claimed = claim(path);
     ASSERT_FALSE(claimed.has_value());
     EXPECT_NE(claimed.error().message.find(path), std::string::npos);
-    EXPECT_NE(claimed.error().message.find("kafka-storage"), std::string::npos);
+    EXPECT_NE(claimed.error().message.find("castellan storage format"), std::string::npos);
   }
   EXPECT_FALSE(files_.exists("/missing"));
 }

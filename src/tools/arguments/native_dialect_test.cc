@@ -143,8 +143,8 @@ TEST(NativeDialect, every_spelling_on_the_command_line_overrides_a_variable) {
         "topics --list --bootstrap-server=b:2", "topics --list -bootstrap-server b:2", "cluster cluster-id -b b:2",
         "cluster -Cb:2 cluster-id", "features --bootstrap-s b:2 describe", "configs --bootstrap-controller b:2",
         "produce t -X bootstrap.servers=b:2", "console-consumer t --consumer-property bootstrap.servers=b:2",
-        "producer-perf-test --topic t --num-records 1 --record-size 1 --throughput 1 --command-property acks=1 "
-        "bootstrap.servers=b:2"}) {
+        ("producer-perf-test --topic t --num-records 1 --record-size 1 --throughput 1 --command-property acks=1 "
+         "bootstrap.servers=b:2")}) {
     const std::string options = read(line, address);
     EXPECT_TRUE(options.contains("=b:2") && !options.contains("a:1")) << line << ": " << options;
   }

@@ -32,7 +32,7 @@ std::string stopped_ids(const std::vector<QuorumMember>& voters) {
 VoterStep removal_of(const QuorumMembers& quorum, const QuorumMember& voter) {
   if (quorum.voters.size() == 1)
     return step_saying(StepKind::refuse, "Node {} is the only voter. Add another one first.", voter.id);
-  const VoterStep step{StepKind::remove, voter};
+  VoterStep step{StepKind::remove, voter};
   QuorumMembers after = quorum;
   apply_voter_step(after, step);
   if (tolerated_failures(after.voters) >= 0) return step;

@@ -153,7 +153,8 @@ Result<Offset> ClusterSource::fetch(Cursor& cursor, std::chrono::milliseconds ma
     position = {Offset{newest.next_offset()}, Epoch{newest.leader_epoch()}};
   }
   // There is nothing to compare below the high watermark, and an old epoch would make the leader send its snapshot.
-  if (position.offset < cursor.high_watermark) position.last_epoch.reset();
+  // At the start of its log, Apache Kafka accepts only the epoch of its snapshot.
+  if (position.offset < cursor.high_watermark && position.offset != cursor.snapshot_end) position.last_epoch.reset();
   TRY(auto response, quorum_->fetch(position, cursor.high_watermark, max_wait));
   snapshots_in_a_row_ = response.snapshot ? snapshots_in_a_row_ + 1 : 0;
   if (snapshots_in_a_row_ > max_snapshots_in_a_row) {
@@ -221,7 +222,7 @@ Result<bool> ClusterSource::load_snapshot(Cursor& cursor, QuorumReader::Snapshot
     unread.erase(unread.begin(), unread.end() - static_cast<ptrdiff_t>(incomplete));
     if (position < size || !unread.empty()) continue;
     replay.end_snapshot(snapshot.end_offset, snapshot.epoch);
-    cursor = {.replay = std::move(replay)};
+    cursor = {.replay = std::move(replay), .snapshot_end = snapshot.end_offset};
     return true;
   }
   return mistake("the controller's snapshot at offset {} is incomplete", snapshot.end_offset);

@@ -39,6 +39,7 @@ class ClusterSource final : public MetadataSource {
     history::BatchReplay replay;
     std::deque<Bytes> fetched;  // whole batches that are not applied yet; those below the high watermark are committed
     Offset high_watermark{-1};
+    std::optional<Offset> snapshot_end = {};  // of the snapshot that it has loaded
   };
 
   // One Fetch, and the snapshot that it names, unless that is beyond `last`. Returns the leader's high watermark, which

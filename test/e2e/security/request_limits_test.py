@@ -166,7 +166,7 @@ class RequestLimitsTest(unittest.TestCase):
 
     def test_produce_requests_leave_memory_for_fetches_of_the_same_principal(self):
         self.start(castellan_request_memory_max_bytes=16 * MIB)
-        for size in [500_000] * 15 + [40_000] * 20:
+        for size in [500_000] * 30 + [40_000] * 20:
             self.connect().send_raw(struct.pack(">ih", size, wire.PRODUCE) + bytes(36_000))
         wait_until(lambda: self.metric("castellan_request_memory_bytes") > 11 * MIB, 30, "they have their share")
         self.assertEqual(ask(self.connect(), "Fetch", 11, ReplicaId=-1, Topics=fetch_topics("t", 1000))["ErrorCode"], 0)

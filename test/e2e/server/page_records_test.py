@@ -82,7 +82,7 @@ class Records(unittest.TestCase):
         self.node.produce("wide", 100, records_batch([(None, b"v7", {})], 1))
         page = self.read(topic="wide")
         self.assertEqual([row["kind"] for row in page["rows"]], ["unreadable"])
-        self.assertIn("first 100 of 101 partitions", page["notes"][0])
+        self.assertIn("partitions 0 to 99 of 101", page["notes"][0])
         self.assertEqual(self.numbers(topic="wide", partition=100), [7])
 
     def test_viewers_who_wait_for_a_slow_search_leave_connections_for_health_checks(self):

@@ -49,7 +49,8 @@ class Journal(unittest.TestCase):
             cut_power([(self.node, disk)])
             stored = sum(path.stat().st_size for path in self.node.data.glob("t-*/*.log"))
             self.node.start()
-            self.assertEqual(self.read(), self.written)
+            # The high watermark passes the replayed records when they are synced.
+            wait_until(lambda: self.read() == self.written, 30, lambda: f"each record, but {self.read()}")
             replays += sum(path.stat().st_size for path in self.node.data.glob("t-*/*.log")) > stored
         self.assertNotIn("Unclean", self.node.log_text())
         self.assertEqual(self.node.stop(), 0)

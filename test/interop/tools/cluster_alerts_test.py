@@ -11,6 +11,7 @@ from lib.alert_case import OF_THE_MACHINE, AlertCase
 from lib.cluster import Cluster
 from lib.node import wait_until
 from lib.ports import free_ports
+from lib.operating import castellan
 from lib.quorum import Broker, Quorum
 from lib.runbook import SHORT_TIMEOUTS, TOPIC, Records, start
 from lib.sealed_segments import append, flip_byte, segment
@@ -45,6 +46,15 @@ class BrokenCluster(AlertCase):
         self.assert_fires("NoActiveController", "MetadataStandsStill", "IsolatedPartitions", also=also)
         start(cluster.node(2), cluster.node(3))
         wait_until(lambda: self.alerts() <= {"QuorumUnstable", *OF_THE_MACHINE}, 60, self.alerts, 0.1)
+
+    def test_a_voter_is_removed_without_a_successor(self):
+        quorum = self.enterContext(Quorum(["castellan"] * 3, start=False, properties=SHORT_TIMEOUTS))
+        self.start_watched(*quorum.controllers)
+        self.assert_quiet()
+        castellan(f"quorum remove 3 --bootstrap-controller {quorum.bootstrap_controllers}")
+        self.assert_fires("TwoVoters")
+        castellan(f"quorum add 3 --bootstrap-controller {quorum.bootstrap_controllers}")
+        self.assert_quiet()
 
     def test_a_cordoned_broker_cannot_be_emptied(self):
         self.separate_roles(2)

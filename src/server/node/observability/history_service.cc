@@ -4,6 +4,7 @@
 #include "server/node/observability/history_service.h"
 
 #include "common/base/crash.h"
+#include "metadata/image/image.h"
 #include "metadata/quorum/metadata_directory.h"
 #include "server/web_ui/history_json.h"
 #include "system/io/posix/posix_file_system.h"
@@ -37,7 +38,8 @@ void HistoryService::handle(const std::string& query, Viewer viewer, net::HttpLi
   }
   // The image has only committed records, also while the quorum has no leader.
   const Offset committed = metadata_.image()->last_offset + 1;
-  reactor_.post([this, committed, query = std::move(*parsed), viewer = std::move(viewer), respond] {
+  reactor_.post([this, committed, query = std::move(*parsed), viewer = std::move(viewer),
+                 respond = std::move(respond)] {
     auto json =
         web_ui::history_json(*files_, folder_, committed, query, viewer.rights(), [this] { return is_closed_.load(); });
     http_reactor_.post([this, respond, json = std::move(json)]() mutable {
