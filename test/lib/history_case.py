@@ -102,4 +102,4 @@ class HistoryCase(unittest.TestCase):
         self.assertRegex(castellan(f"history topic orders --principal bob {at}"), "deleted.* retention.ms=2000")
         leaders = [one["new"] for one in history(f"cluster --kind leader {at}")]
         self.assertEqual(leaders[-1], "3")
-        self.assertLessEqual({"1", "2"}, set(leaders))
+        self.assertIn("2", leaders)

@@ -330,6 +330,7 @@ TEST(SyncedReplicas, a_leader_whose_sync_does_not_end_resigns_and_returns_afterw
 
 TEST(SyncedReplicas, a_pause_of_the_process_is_no_hung_sync) {
   TestCluster cluster(3, {{"replica.lag.time.max.ms", "4000"}});
+  cluster.enable_directory_assignment();
   cluster.create_topic("t", {1, 2, 3});
   ASSERT_EQ(cluster.produce(1, "t", "a"), ErrorCode::NONE);
   store::Flusher::hold(cluster.partition(1, "t"));

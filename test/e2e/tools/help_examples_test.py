@@ -140,6 +140,7 @@ class Examples(unittest.TestCase):
         run("castellan man pages")
         for page, tool in (("castellan", ""), ("castellan-topics", "topics"), ("castellan-dev", "dev")):
             text = (folder / f"pages/{page}.1").read_text().replace("\\-", "-").replace("\\:", "")
+            text = text.replace("\\(aq", "'")
             for example in examples_of(tool):
                 self.assertIn(example, text)
 
