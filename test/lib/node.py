@@ -134,6 +134,8 @@ class Node:
     def write_properties(self):
         path = self.folder / "server.properties"
         properties = self.properties
+        if self.kind == "castellan" and self.full_speed and os.environ.get("BENCH_SYNCS") == "0":
+            properties = {"castellan.log.sync.enable": "false", **properties}
         if self.kind == "castellan" and not self.program and (reactors := os.environ.get("REACTORS")):
             properties = {"castellan.reactors": reactors, "castellan.reactors.random.moves": "true", **properties}
         path.write_text("".join(f"{k}={v}\n" for k, v in properties.items() if v is not None))

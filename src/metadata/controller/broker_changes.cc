@@ -75,6 +75,11 @@ ControllerResult begin_sweep(const Context& context, SlicedChange change, Metada
   return begin_change(context, std::move(change));
 }
 
+ControllerResult begin_departure(const Context& context, NodeId broker, MetadataRecords first, Finish finish) {
+  return begin_sweep(context, {.kind = ChangeKind::departure, .broker = broker}, std::move(first),
+                     sweep_of_broker(broker, has_in_isr(broker)), {.removed = broker}, std::move(finish));
+}
+
 }  // namespace
 
 bool may_lead_something(const Context& context, NodeId broker) {
@@ -94,11 +99,20 @@ void append_fence_record(const image::BrokerRegistration& broker, MetadataRecord
 ControllerResult begin_fencing(const Context& context, const image::BrokerRegistration& broker) {
   MetadataRecords first;
   if (planted(Fault::fenced_in_first_slice)) append_fence_record(broker, first);
-  return begin_sweep(context, {.kind = ChangeKind::departure, .broker = broker.id}, std::move(first),
-                     sweep_of_broker(broker.id, has_in_isr(broker.id)), {.removed = broker.id},
-                     [id = broker.id](const Context& now, ControllerResult& result) {
-                       append_fence_record(*now.image.cluster.broker(id), result.records);
-                     });
+  return begin_departure(context, broker.id, std::move(first),
+                         [id = broker.id](const Context& now, ControllerResult& result) {
+                           append_fence_record(*now.image.cluster.broker(id), result.records);
+                         });
+}
+
+ControllerResult begin_shutdown(const Context& context, const image::BrokerRegistration& broker) {
+  if (broker.in_controlled_shutdown) return begin_fencing(context, broker);
+  return begin_departure(context, broker.id, {}, [id = broker.id](const Context& now, ControllerResult& result) {
+    auto record = registration_change(*now.image.cluster.broker(id));
+    record.fenced = 1;
+    record.in_controlled_shutdown = 1;
+    add(result.records, std::move(record), 1);
+  });
 }
 
 ControllerResult begin_controlled_shutdown(const Context& context, Heartbeats& heartbeats,

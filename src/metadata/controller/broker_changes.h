@@ -26,6 +26,8 @@ bool may_lead_something(const Context& context, NodeId broker);
 void append_fence_record(const image::BrokerRegistration& broker, MetadataRecords& records);
 
 ControllerResult begin_fencing(const Context& context, const image::BrokerRegistration& broker);
+// Fences a broker that has asked to shut down. Its registration records that, also if it has led nothing.
+ControllerResult begin_shutdown(const Context& context, const image::BrokerRegistration& broker);
 ControllerResult begin_controlled_shutdown(const Context& context, Heartbeats& heartbeats,
                                            const image::BrokerRegistration& broker);
 // Unfences the broker if it is fenced, and looks for leaders of its partitions that have none.

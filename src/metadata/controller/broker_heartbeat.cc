@@ -111,7 +111,7 @@ class HeartbeatHandler {
     }
     ControllerResult result;
     if (broker_.fenced) append_fence_record(broker_, result.records);
-    else result = begin_fencing(context_, broker_);
+    else result = begin_shutdown(context_, broker_);
     // The first heartbeat after the last slice finds the broker fenced, and lets it go.
     if (result.rest) return result;
     // The next incarnation need not wait for the session to run out.

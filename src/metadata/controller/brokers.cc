@@ -230,7 +230,9 @@ ControllerResult register_broker(const Context& context, Heartbeats& heartbeats,
   const bool clean = (version >= 3 && previous == request.previous_broker_epoch) || planted(Fault::lost_power_in_sync);
   const auto reports = wire::decode_log_reports(request.unknown_tagged_fields);
   Restart restart{.is_clean = clean, .can_report = reports && reports->has_value()};
-  if (auto run = wire::decode_synced_run(request.unknown_tagged_fields); run && existing != nullptr && run->broker_epoch == previous)
+  // After a controlled shutdown, a disk that shows a crash of that run is most likely a restored snapshot.
+  const bool may_have_crashed = existing != nullptr && !existing->in_controlled_shutdown;
+  if (auto run = wire::decode_synced_run(request.unknown_tagged_fields); run && may_have_crashed && run->broker_epoch == previous)
     restart.unsynced_topics = std::move(run->unsynced_topics);
   return begin_restart(context, id, restart, [&heartbeats, request](const Context& now, ControllerResult& last) {
     // Of all that was checked, only the owner of a directory can change between two slices.

@@ -132,6 +132,22 @@ TEST_P(SyncedRestartTest, the_claim_of_an_earlier_run_counts_for_nothing) {
   EXPECT_TRUE(has_no_complete_replica(partition().state()));
 }
 
+TEST_P(SyncedRestartTest, a_snapshot_that_replaces_a_stopped_disk_waits_for_the_other_member) {
+  require_two_replicas();
+  // Broker 2 leads nothing when it stops, and broker 1 is the last leader.
+  for (const int32_t id : {3, 2, 1}) {
+    auto request = cluster_.heartbeat_of(id);
+    request.want_shut_down = true;
+    for (int heartbeats = 0; heartbeats < 2; ++heartbeats) cluster_.heartbeat(request);
+    ASSERT_TRUE(cluster_.image.cluster.broker(NodeId{id})->in_controlled_shutdown);
+  }
+  pass(10s);
+  restart_synced(2);
+  report(2, 10);
+  EXPECT_EQ(leader(), -1);
+  EXPECT_EQ(ids(partition().elr()), Ids{1});
+}
+
 TEST_P(SyncedRestartTest, a_synced_run_does_not_undo_an_earlier_crash) {
   stop_all();
   restart(3);

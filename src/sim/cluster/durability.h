@@ -14,4 +14,10 @@ namespace castellan::sim::cluster {
 // the other checkers.
 void cut_power_and_check(Environment& environment, Cluster& cluster, BrokerMachine& broker);
 
+// Checks the same for one replica in a copy of what its directory has synced. The run does not change.
+// The journal of that copy must have no truncated records, and must not continue a log that another program has
+// changed.
+void check_as_if_power_failed(Environment& environment, Cluster& cluster, BrokerMachine& broker,
+                              const TopicPartition& name);
+
 }  // namespace castellan::sim::cluster

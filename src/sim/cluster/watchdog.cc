@@ -5,6 +5,7 @@
 
 #include "broker/fetch/idle_partitions.h"
 #include "replica/manager/replica_manager.h"
+#include "sim/cluster/durability.h"
 #include "sim/cluster/replica_files.h"
 
 namespace castellan::sim::cluster {
@@ -24,11 +25,32 @@ void Watchdog::start() {
 // More often than the rest, because the partition's next change hides a lost wake-up.
 void Watchdog::check_wake_ups() {
   for (const auto& broker : cluster_.brokers) {
-    if (!broker->running() || broker->ending() || !broker->process().is_idle()) continue;
+    if (!broker->running() || broker->ending()) continue;
+    check_changed_logs(*broker);
+    if (!broker->process().is_idle()) continue;
     check_waiting_fetches(*broker);
     check_idle_partitions(*broker);
   }
   environment_.at_top_level(std::chrono::milliseconds(20), [this] { check_wake_ups(); });
+}
+
+// A truncation and a move put records at risk for some milliseconds, in which the storm seldom cuts the power.
+void Watchdog::check_changed_logs(BrokerMachine& broker) {
+  constexpr int checks_after_change = 5;
+  if (!environment_.plan.syncs || environment_.plan.damages_records() || environment_.plan.tiered) return;
+  for (const TopicPartition& name : cluster_.partitions()) {
+    const log::Log* log = cluster_.log_of(broker.id(), name);
+    if (log == nullptr) continue;
+    Changes& seen = changes_[{broker.id(), name}];
+    const uint64_t truncations = log->segments().truncations();
+    if (seen.life != broker.life() || seen.directory != log->folder().directory() || seen.truncations != truncations) {
+      const bool is_first_sight = seen.life != broker.life() && truncations == 0;
+      seen = {broker.life(), log->folder().directory(), truncations, is_first_sight ? 0 : checks_after_change};
+    }
+    if (seen.checks_left == 0) continue;
+    if (!log->has_unsynced_change()) --seen.checks_left;
+    check_as_if_power_failed(environment_, cluster_, broker, name);
+  }
 }
 
 void Watchdog::check() {

@@ -25,8 +25,16 @@ class Watchdog {
     std::optional<MonotonicTime> since;  // when it was first seen to be due
   };
 
+  struct Changes {
+    int life = 0;
+    std::string directory;
+    uint64_t truncations = 0;
+    int checks_left = 0;
+  };
+
   void check();
   void check_wake_ups();
+  void check_changed_logs(BrokerMachine& broker);
   void check_responses(BrokerMachine& broker);
   void check_waiting_fetches(BrokerMachine& broker);
   void check_idle_partitions(BrokerMachine& broker);
@@ -40,6 +48,7 @@ class Watchdog {
   const Storm& storm_;
   std::map<std::pair<int, int32_t>, Expired> expired_;  // the oldest segment, by broker and partition
   std::map<int, int> checked_life_;
+  std::map<std::pair<int, TopicPartition>, Changes> changes_;
 };
 
 }  // namespace castellan::sim::cluster

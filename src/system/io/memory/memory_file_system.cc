@@ -91,6 +91,16 @@ struct MemoryFileSystem::Node {
     for (const auto& [name, node] : names) node->crash(random, page_bytes);
   }
 
+  std::shared_ptr<Node> copy_synced() const {
+    auto copy = std::make_shared<Node>();
+    copy->directory = directory;
+    copy->modified_ms = modified_ms;
+    copy->content = copy->durable_content = durable_content;
+    for (const auto& [name, node] : durable_names) copy->names[name] = node->copy_synced();
+    copy->durable_names = copy->names;
+    return copy;
+  }
+
   void drop_cache() {
     only_on_disk = true;
     for (const auto& [name, node] : names) node->drop_cache();
@@ -240,6 +250,14 @@ void MemoryFileSystem::crash(Prng* random, size_t page_bytes) {
   root_->crash(random, page_bytes);
   used_ = root_->total_size();
   locked_.clear();
+}
+
+std::unique_ptr<MemoryFileSystem> MemoryFileSystem::copy_synced(const std::string& name) const {
+  const std::lock_guard guard(mutex_);
+  auto copy = std::make_unique<MemoryFileSystem>();
+  if (const auto node = find(name)) copy->link(*copy->root_, name, node->copy_synced());
+  copy->used_ = copy->root_->total_size();
+  return copy;
 }
 
 Result<void> MemoryFileSystem::allowed(Operation operation, std::string_view action, const std::string& path) const {

@@ -51,6 +51,8 @@ class MemoryFileSystem final : public FileSystem {
   // time survives, and the last write perhaps in part.
   // With `page_bytes` the later writes to a file survive too, in any subset of their pages, as write-back in any order leaves them.
   void crash(Prng* random = nullptr, size_t page_bytes = 0);
+  // Returns what crash() would leave of the directory `name` in the root. This file system does not change.
+  std::unique_ptr<MemoryFileSystem> copy_synced(const std::string& name) const;
 
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override;
   bool exists(const std::string& path) const override;

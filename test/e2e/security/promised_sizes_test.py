@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""Nodes with 1 GiB serve the largest requests that doc/reference/limits.md promises."""
+
+import itertools
+import unittest
+
+from lib import wire
+from lib.api_stage import succeed
+from lib.cluster import Cluster
+from lib.effort import only_in_full
+from lib.messages import ask
+from lib.node import Node, wait_until
+from lib.paths import sanitized
+from lib.watching import metrics, watched
+
+UNDER_REPLICATED = "kafka_server_replicamanager_underreplicatedpartitions"
+ONE_GIB = ("prlimit", f"--data={1 << 30}")
+
+
+@unittest.skipIf(sanitized(), "a sanitizer has its own use of memory")
+class PromisedSizesTest(unittest.TestCase):
+    def test_one_request_gets_the_offsets_of_10000_groups(self):
+        node = self.enterContext(Node(properties={"castellan.log.sync.enable": "false"}, start=False))
+        node.format()
+        node.start(prefix=ONE_GIB)
+        node.create_topic("t", 10)
+        connection = self.enterContext(node.connect(timeout=60))
+        groups = [f"group-{number}" for number in range(10_000)]
+        partitions = [{"PartitionIndex": index, "CommittedOffset": 7} for index in range(10)]
+        for group in groups:
+            succeed(connection, "OffsetCommit", 8, GroupId=group, Topics=[{"Name": "t", "Partitions": partitions}])
+        response = ask(connection, "OffsetFetch", 8, Groups=[{"GroupId": group, "Topics": None} for group in groups])
+        offsets = [
+            partition["CommittedOffset"]
+            for group in response["Groups"]
+            for topic in group["Topics"]
+            for partition in topic["Partitions"]
+        ]
+        self.assertEqual(offsets, [7] * 100_000)
+
+    @only_in_full
+    def test_a_broker_describes_50000_topics_and_replicates_their_100000_partitions(self):
+        cluster = self.enterContext(Cluster(["castellan"] * 3, {"num.replica.fetchers": "1"}, start=False))
+        for node in cluster.nodes:
+            watched(node)
+            node.format()
+            node.start(wait=False, prefix=ONE_GIB)
+        for node in cluster.nodes:
+            node.wait_ready()
+        leader, follower, _ = cluster.nodes
+        names = [f"topic-{number}" for number in range(50_000)]
+        assignments = [{"PartitionIndex": index, "BrokerIds": [leader.node_id, follower.node_id]} for index in (0, 1)]
+        layout = {"NumPartitions": -1, "ReplicationFactor": -1, "Assignments": assignments}
+        connection = self.enterContext(leader.connect(timeout=300))
+        for some in itertools.batched(names, 2500, strict=True):
+            topics = [{"Name": name, **layout} for name in some]
+            created = ask(connection, "CreateTopics", 4, Topics=topics, timeoutMs=300_000)["Topics"]
+            self.assertEqual({topic["ErrorMessage"] for topic in created if topic["ErrorCode"]}, set())
+
+        last = (names[-1], 1)
+        wait_until(lambda: connection.produce(*last, wire.record_batch([(None, b"v")]))[0] == 0, 600, "a commit", 1)
+        # The first Fetch of a follower that starts has all partitions.
+        follower.stop(timeout=600)
+        wait_until(lambda: metrics(leader)[UNDER_REPLICATED] == 100_000, 300, "the follower has left", 1)
+        follower.start(prefix=ONE_GIB, timeout=600)
+        wait_until(lambda: metrics(leader)[UNDER_REPLICATED] == 0, 600, "the follower is in sync", 1)
+        self.assertEqual(metrics(leader)["kafka_server_fetchsessioncache_numincrementalfetchsessions"], 1)
+        self.assertFalse(any(value for name, value in metrics(leader).items() if "request_limit_exceeded" in name))
+        resources = [{"ResourceType": 2, "ResourceName": name, "ConfigurationKeys": None} for name in names]
+        results = ask(connection, "DescribeConfigs", 4, Resources=resources)["Results"]
+        self.assertEqual([result["ErrorCode"] for result in results], [0] * len(names))
+
+
+if __name__ == "__main__":
+    unittest.main()
