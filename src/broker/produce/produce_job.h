@@ -8,11 +8,19 @@
 // partition, a transaction that must be verified, a missing lease. A batch that needs a checkpoint write waits for it
 // after the others are appended, for at most the request's timeout.
 //
+//   run --> advance --> no wait --> finish
+//    ^         |
+//    |         +------> a Wait ---> suspend --> resume --+
+//    +---------------------------------------------------+
+//
+// advance() decides and posts nothing. Only suspend() schedules.
+//
 // Owner: the task that continues it. One reactor at a time.
 #pragma once
 
 #include <map>
 #include <memory>
+#include <variant>
 
 #include "broker/produce/produce_state.h"
 #include "common/base/deadlines.h"
@@ -37,40 +45,69 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
  private:
   static constexpr size_t max_record_errors = 10'000;
 
+  // What the job can wait for.
+  struct NextTurn {};
+  struct Slot {};
+  struct Worker {};
+  struct Reactor0 {};
+  struct Verification {};
+  struct Disks {};
+  struct EarlierResponse {
+    ReleasedRequest* request;
+  };
+  using Wait = std::variant<NextTurn, Slot, Worker, Reactor0, Verification, Disks, EarlierResponse>;
+
+  enum class Stage : uint8_t { append, validate_before_verification };
+
+  // The validation of one batch.
+  struct Validation {
+    explicit Validation(size_t index) : batch(index) {}
+
+    size_t batch;
+    size_t tier = 0;
+    bool needs_slot = false;
+    bool has_slot = false;
+    std::optional<record::ProduceValidator> validator;  // none while it waits for a slot
+  };
+
+  // --- The stages. Each returns nothing when its work is done.
+  std::optional<Wait> advance(const coordinator::Verdicts* verdicts);
+  std::optional<Wait> append_remaining(const coordinator::Verdicts* verdicts);
+  std::optional<Wait> append_next(const coordinator::Verdicts* verdicts);
   const io::Clock& clock() const;
   bool should_yield() const;
-  // Returns false if the job continues elsewhere or later.
-  bool append_next(const coordinator::Verdicts* verdicts);
-  void wait_for_disks();
-  void end_disk_wait();
-  void move_to_reactor_0();
-  void continue_later();
-  void await_end_of(ReleasedRequest& earlier);
-  void resume(const coordinator::Verdicts* verdicts = nullptr);
   void count_time();
   void finish();
 
-  // --- produce_job_validation.cc. A function that returns bool returns true when the batch has its result.
-  bool begin_validation(size_t index);
+  // --- produce_job_validation.cc
+  Wait validate_before_verification();
+  std::optional<Wait> begin_validation(size_t index);
+  std::optional<Wait> continue_validation();
   void make_validator();
-  bool continue_validation();
   void limit_record_errors(record::ProduceFailure& failure);
   ValidationSlots& slots();
   void release_slot();
-  bool wait_for_slot();
-  void validate_on_worker();
-  void validate_ahead_and_verify();
+
+  // --- produce_job_waits.cc
+  void suspend(NextTurn wait);
+  void suspend(Slot wait);
+  void suspend(Worker wait);
+  void suspend(Reactor0 wait);
+  void suspend(Verification wait);
+  void suspend(Disks wait);
+  void suspend(EarlierResponse wait);
+  void end_disk_wait();
+  void resume(const coordinator::Verdicts* verdicts = nullptr);
 
   Processor* processor_;
   ProduceState state_;
-  size_t next_ = 0;        // the batch to append
-  size_t validating_ = 0;  // the batch of validator_
-  size_t tier_ = 0;        // the tier of that validation
-  size_t ahead_ = 0;       // the batch to validate before a verification
+  Stage stage_ = Stage::append;
+  size_t next_ = 0;   // the batch to append
+  size_t ahead_ = 0;  // the batch to validate before a verification
   size_t rebuilt_bytes_ = 0;
   size_t record_errors_left_ = max_record_errors;
   std::shared_ptr<const record::ProduceRules> rules_;
-  std::optional<record::ProduceValidator> validator_;
+  std::optional<Validation> validation_;
   std::map<std::string, unsigned> awaited_checkpoints_;  // the files that skipped batches need, by log directory
   std::map<std::string, std::vector<TopicIdPartition>> awaited_ends_;  // likewise
   std::optional<MonotonicTime> disks_due_;
@@ -78,9 +115,6 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
   MonotonicTime begun_;  // this slice
   bool may_yield_ = true;
   bool resumed_ = false;
-  bool needs_slot_ = false;
-  bool has_slot_ = false;
-  bool validating_ahead_ = false;
 };
 
 }  // namespace castellan::broker
