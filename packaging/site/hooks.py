@@ -39,7 +39,9 @@ def on_config(config: Any) -> None:
     top = Path(config.docs_dir)
     sections = sections_by_page((top / INDEX).read_text())
     for path in sorted(path.relative_to(top) for path in top.rglob("*.md")):
-        sections.setdefault(str(path), sections.get(str(path.with_name("README.md")), "Other pages"))
+        indexes = (str(folder / "README.md") for folder in path.parents)
+        heading = next((sections[index] for index in indexes if index in sections), "Other pages")
+        sections.setdefault(str(path), heading)
     config.nav = [HOME, INDEX]
     for page, heading in sections.items():
         if page in (HOME, INDEX):

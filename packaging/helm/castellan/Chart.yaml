@@ -3,6 +3,6 @@ apiVersion: v2
 name: castellan
 description: A Castellan cluster, compatible with Apache Kafka in KRaft mode
 type: application
-version: 1.2.0
-appVersion: 1.2.0
+version: 2.0.0
+appVersion: 2.0.0
 keywords: [kafka, kraft, streaming]

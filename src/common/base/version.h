@@ -9,7 +9,7 @@
 
 namespace castellan {
 
-inline constexpr std::string_view program_version = "1.2.0";
+inline constexpr std::string_view program_version = "2.0.0";
 // The release of Apache Kafka whose protocol and files this program is compatible with.
 inline constexpr std::string_view kafka_version = "4.4.0";
 

@@ -36,7 +36,7 @@ HISTOGRAM(kafka_network_requestmetrics_throttletimems, "request,listener",
     "Time for which a quota muted the connection after the response. It is not part of the total time.")
 
 COUNTER(castellan_request_limit_exceeded_total, "limit", "",
-    "Requests that exceeded a [limit](limits.md#request-limits).")
+    "Requests that exceeded a [limit](request-limits.md).")
 GAUGE(castellan_request_memory_bytes, "", "",
     "Memory that requests and their responses have claimed. Those of up to 64 KiB do not count.")
 GAUGE(castellan_stored_state_memory_bytes, "", "",

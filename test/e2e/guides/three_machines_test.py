@@ -33,7 +33,9 @@ class ThreeMachinesGuide(unittest.TestCase):
             page.assert_finished()
 
             described = admin.run(f"kafka-topics.sh {ADMIN_OPTIONS} --describe --topic orders")
-            self.assertRegex(described, r"ReplicationFactor: 3\s.*min.insync.replicas=2")
+            self.assertRegex(described, r"ReplicationFactor: 3\s")
+            settings = admin.run(f"kafka-configs.sh {ADMIN_OPTIONS} --describe --all --topic orders")
+            self.assertIn(" min.insync.replicas=2 ", settings)
             self.assertIn("CA:FALSE", admin.run("openssl x509 -in shop.pem -noout -ext basicConstraints"))
             self.assertNotIn("CA:TRUE", admin.printed())
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""Nodes with 1 GiB serve the largest requests that doc/reference/limits.md promises."""
+"""Nodes with 1 GiB serve the largest requests that doc/reference/request-limits.md promises."""
 
 import itertools
 import unittest
