@@ -25,7 +25,7 @@ class Stage:
         self.stack, self.prefix = stack, prefix
 
     def node(self, properties: dict[str, str] | None = None) -> Node:
-        node = self.stack.enter_context(Node("castellan", properties, start=False))
+        node = self.stack.enter_context(Node("castellan", properties, start=False, full_speed=True))
         node.format()
         return node.start(prefix=self.prefix)
 

@@ -17,9 +17,11 @@ class WaitingProduce : public store::Waiting {
       : Waiting(processor.context().loop), processor_(processor), state_(std::move(state)), begun_(begun), due_(due) {}
 
   void begin() {
-    for (const ProducedBatch& batch : state_.batches) {
+    for (size_t index = 0; index < state_.batches.size(); ++index) {
+      const ProducedBatch& batch = state_.batches[index];
       if (batch.required_offset < 0) continue;
-      if (const auto partition = processor_.partitions().hosted(batch.id)) watch(partition.waiting());
+      if (const auto partition = processor_.partitions().hosted(batch.id)) watch(partition.waiting(), index);
+      awaits_isr_ |= batch.awaits_isr;
     }
     start(processor_.context().deadlines, due_);
     look();
@@ -27,17 +29,14 @@ class WaitingProduce : public store::Waiting {
 
   bool try_complete() override {
     processor_.refresh();
-    bool all = true;
-    for (ProducedBatch& batch : state_.batches) {
-      if (batch.required_offset < 0) continue;
-      const auto error = check(batch);
-      all &= error.has_value();
-      if (error == ErrorCode::NONE) batch.required_offset = -1;
-      else if (error) batch.refuse(*error);
-      if (planted(Fault::failure_ends_request_early) && batch.response.error_code != 0 && state_.released)
-        state_.released->end();
+    // A wide request would otherwise check each partition once for each other partition's sync.
+    const bool is_first_look = std::exchange(is_first_look_, false);
+    if (is_first_look || awaits_isr_ || lacked_lease_ || !processor_.has_lease(processor_.now())) {
+      for (ProducedBatch& batch : state_.batches) settle(batch);
+    } else {
+      for (const size_t index : take_changed()) settle(state_.batches[index]);
     }
-    if (all) {
+    if (std::ranges::all_of(state_.batches, [](const ProducedBatch& batch) { return batch.required_offset < 0; })) {
       state_.respond(processor_);
       return true;
     }
@@ -60,6 +59,16 @@ class WaitingProduce : public store::Waiting {
   }
 
  private:
+  // Gives the batch its result, if it has one by now.
+  void settle(ProducedBatch& batch) {
+    if (batch.required_offset < 0) return;
+    const auto error = check(batch);
+    if (error == ErrorCode::NONE) batch.required_offset = -1;
+    else if (error) batch.refuse(*error);
+    if (planted(Fault::failure_ends_request_early) && batch.response.error_code != 0 && state_.released)
+      state_.released->end();
+  }
+
   // None while the records have to wait.
   std::optional<ErrorCode> check(const ProducedBatch& batch) {
     const auto found = processor_.partitions().hosted(batch.id);
@@ -98,6 +107,8 @@ class WaitingProduce : public store::Waiting {
   MonotonicTime due_;
   bool lacked_lease_ = false;  // it may be back by the end of the same look, and nothing would wake the request
   bool watches_lease_ = false;
+  bool awaits_isr_ = false;  // That wait also ends by time.
+  bool is_first_look_ = true;
 };
 
 }  // namespace
