@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The planted faults of the journal that no run of the simulator shows. Each test passes only if the fault changes
-// its result.
+// The planted faults of the journal that the simulator finds seldom or never. Each test passes only if the fault
+// changes its result.
 
 #include <gtest/gtest.h>
 

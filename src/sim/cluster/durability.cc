@@ -117,7 +117,10 @@ Result<void> check_cuts(io::FileSystem& files, BrokerMachine& broker, const Dura
   TRY_VOID(directory.read());
   if (live == nullptr || live->usage().end != directory.journal().usage().end) return {};
   return directory.journal().read_entries(durable.id, [&](const log::JournalEntry& entry) -> Result<void> {
-    if (entry.first_offset < log.log_end_offset()) return {};
+    const int32_t epoch = record::BatchView(entry.batches).leader_epoch();
+    const bool is_in_log = entry.first_offset < log.log_end_offset() &&
+                           log.leader_epochs().epoch_for_offset(entry.first_offset).value_or(epoch) == epoch;
+    if (is_in_log || entry.first_offset < log.log_start_offset()) return {};
     return fail(ErrorCode::CORRUPT_MESSAGE, "the journal keeps the truncated offset {} of {}", entry.first_offset,
                 log.folder().directory());
   });

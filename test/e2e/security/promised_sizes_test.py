@@ -40,7 +40,7 @@ class PromisedSizesTest(unittest.TestCase):
         self.assertEqual(offsets, [7] * 100_000)
 
     @only_in_full
-    def test_a_broker_describes_50000_topics_and_replicates_their_100000_partitions(self):
+    def test_a_broker_describes_and_replicates_50000_topics_and_keeps_a_session_of_100000_partitions(self):
         cluster = self.enterContext(Cluster(["castellan"] * 3, {"num.replica.fetchers": "1"}, start=False))
         for node in cluster.nodes:
             watched(node)
@@ -50,7 +50,7 @@ class PromisedSizesTest(unittest.TestCase):
             node.wait_ready()
         leader, follower, _ = cluster.nodes
         names = [f"topic-{number}" for number in range(50_000)]
-        assignments = [{"PartitionIndex": index, "BrokerIds": [leader.node_id, follower.node_id]} for index in (0, 1)]
+        assignments = [{"PartitionIndex": 0, "BrokerIds": [leader.node_id, follower.node_id]}]
         layout = {"NumPartitions": -1, "ReplicationFactor": -1, "Assignments": assignments}
         connection = self.enterContext(leader.connect(timeout=300))
         for some in itertools.batched(names, 2500, strict=True):
@@ -58,18 +58,26 @@ class PromisedSizesTest(unittest.TestCase):
             created = ask(connection, "CreateTopics", 4, Topics=topics, timeoutMs=300_000)["Topics"]
             self.assertEqual({topic["ErrorMessage"] for topic in created if topic["ErrorCode"]}, set())
 
-        last = (names[-1], 1)
+        last = (names[-1], 0)
         wait_until(lambda: connection.produce(*last, wire.record_batch([(None, b"v")]))[0] == 0, 600, "a commit", 1)
         # The first Fetch of a follower that starts has all partitions.
         follower.stop(timeout=600)
-        wait_until(lambda: metrics(leader)[UNDER_REPLICATED] == 100_000, 300, "the follower has left", 1)
+        wait_until(lambda: metrics(leader)[UNDER_REPLICATED] == len(names), 300, "the follower has left", 1)
         follower.start(prefix=ONE_GIB, timeout=600)
         wait_until(lambda: metrics(leader)[UNDER_REPLICATED] == 0, 600, "the follower is in sync", 1)
         self.assertEqual(metrics(leader)["kafka_server_fetchsessioncache_numincrementalfetchsessions"], 1)
-        self.assertFalse(any(value for name, value in metrics(leader).items() if "request_limit_exceeded" in name))
         resources = [{"ResourceType": 2, "ResourceName": name, "ConfigurationKeys": None} for name in names]
         results = ask(connection, "DescribeConfigs", 4, Resources=resources)["Results"]
         self.assertEqual([result["ErrorCode"] for result in results], [0] * len(names))
+
+        # So many replicas would exceed the limit of stored state, so each second partition is unknown.
+        partitions = [{"Partition": index, "CurrentLeaderEpoch": -1, "PartitionMaxBytes": 1 << 20} for index in (0, 1)]
+        topics = [{"Topic": name, "Partitions": partitions} for name in names]
+        follower.kill()
+        fetched = ask(connection, "Fetch", 12, ReplicaId=follower.node_id, SessionEpoch=0, Topics=topics)
+        self.assertNotEqual(fetched["SessionId"], 0)
+        self.assertEqual(sum(len(topic["Partitions"]) for topic in fetched["Responses"]), 100_000)
+        self.assertFalse(any(value for name, value in metrics(leader).items() if "request_limit_exceeded" in name))
 
 
 if __name__ == "__main__":
