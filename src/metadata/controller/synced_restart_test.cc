@@ -3,6 +3,7 @@
 
 // The election after a crash of brokers that have synced their replicas.
 
+#include "common/config/alter.h"
 #include "metadata/controller/partition_change.h"
 #include "metadata/controller/test_unclean_recovery.h"
 #include "protocol/wire/synced_run.h"

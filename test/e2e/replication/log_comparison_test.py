@@ -183,9 +183,9 @@ class LogComparison(unittest.TestCase):
         (obstacle.parent / f"{0:020}.log").unlink()
         obstacle.rmdir()
         self.wait_for_line(node, "t-0 is online again")
-        is_marked = (self.move_to_spare_disk(node) / "castellan.records-lost").exists()
+        # The copy has the mark of an incomplete copy until the old folder's rename is on disk.
+        wait_until((self.move_to_spare_disk(node) / "castellan.records-lost").exists, 30, node.log_tail)
         self.assert_the_others_bring_all_back()
-        self.assertTrue(is_marked)
 
     def force_election(self, node):
         with node.connect() as connection:

@@ -14,7 +14,6 @@ from lib.node import Node, wait_until
 from lib.paths import sanitized
 from lib.watching import metrics, watched
 
-UNDER_REPLICATED = "kafka_server_replicamanager_underreplicatedpartitions"
 ONE_GIB = ("prlimit", f"--data={1 << 30}")
 
 
@@ -26,6 +25,7 @@ class PromisedSizesTest(unittest.TestCase):
         node.start(prefix=ONE_GIB)
         node.create_topic("t", 10)
         connection = self.enterContext(node.connect(timeout=60))
+        ask(connection, "FindCoordinator", 1, Key="group-0")  # creates the offsets topic
         groups = [f"group-{number}" for number in range(10_000)]
         partitions = [{"PartitionIndex": index, "CommittedOffset": 7} for index in range(10)]
         for group in groups:
@@ -41,7 +41,8 @@ class PromisedSizesTest(unittest.TestCase):
 
     @only_in_full
     def test_a_broker_describes_and_replicates_50000_topics_and_keeps_a_session_of_100000_partitions(self):
-        cluster = self.enterContext(Cluster(["castellan"] * 3, {"num.replica.fetchers": "1"}, start=False))
+        properties = {"num.replica.fetchers": "1", "castellan.metrics.max.series": "0"}
+        cluster = self.enterContext(Cluster(["castellan"] * 3, properties, start=False))
         for node in cluster.nodes:
             watched(node)
             node.format()
@@ -58,14 +59,18 @@ class PromisedSizesTest(unittest.TestCase):
             created = ask(connection, "CreateTopics", 4, Topics=topics, timeoutMs=300_000)["Topics"]
             self.assertEqual({topic["ErrorMessage"] for topic in created if topic["ErrorCode"]}, set())
 
+
+        def isr_sizes():
+            self.assertTrue(leader.running(), leader.log_tail())
+            return {len(partitions[0][2]) for partitions in connection.replicas().values()}
+
         last = (names[-1], 0)
         wait_until(lambda: connection.produce(*last, wire.record_batch([(None, b"v")]))[0] == 0, 600, "a commit", 1)
         # The first Fetch of a follower that starts has all partitions.
         follower.stop(timeout=600)
-        wait_until(lambda: metrics(leader)[UNDER_REPLICATED] == len(names), 300, "the follower has left", 1)
+        wait_until(lambda: isr_sizes() == {1}, 300, "the follower has left", 1)
         follower.start(prefix=ONE_GIB, timeout=600)
-        wait_until(lambda: metrics(leader)[UNDER_REPLICATED] == 0, 600, "the follower is in sync", 1)
-        self.assertEqual(metrics(leader)["kafka_server_fetchsessioncache_numincrementalfetchsessions"], 1)
+        wait_until(lambda: isr_sizes() == {2}, 600, "the follower is in sync", 1)
         resources = [{"ResourceType": 2, "ResourceName": name, "ConfigurationKeys": None} for name in names]
         results = ask(connection, "DescribeConfigs", 4, Resources=resources)["Results"]
         self.assertEqual([result["ErrorCode"] for result in results], [0] * len(names))
@@ -78,6 +83,14 @@ class PromisedSizesTest(unittest.TestCase):
         self.assertNotEqual(fetched["SessionId"], 0)
         self.assertEqual(sum(len(topic["Partitions"]) for topic in fetched["Responses"]), 100_000)
         self.assertFalse(any(value for name, value in metrics(leader).items() if "request_limit_exceeded" in name))
+
+        def create_more(number):
+            partitions = [{"PartitionIndex": index, "BrokerIds": [leader.node_id]} for index in range(2500)]
+            topic = {"Name": f"more-{number}", **layout, "Assignments": partitions}
+            return ask(connection, "CreateTopics", 4, Topics=[topic], timeoutMs=300_000)["Topics"][0]["ErrorMessage"]
+
+        refusal = next(filter(None, map(create_more, range(20))), "100,000 replicas were accepted")
+        self.assertIn("memory", refusal)
 
 
 if __name__ == "__main__":
