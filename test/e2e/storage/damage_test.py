@@ -62,7 +62,7 @@ class Damage(unittest.TestCase):
         """(values up to the first error or the end, the error)."""
         found = []
         with self.node.connect() as connection:
-            wait_until(lambda: connection.list_offset(topic, 0)[0] not in wire.NO_LEADER_YET, 20, "the partition answers") if start == 0 else None
+            wait_until(lambda: connection.list_offset(topic, 0)[0] not in wire.NO_LEADER_YET, 20, "the partition answers")
             while True:
                 error, high_watermark, data = connection.fetch(topic, 0, start, max_wait_ms=0)
                 if error:
