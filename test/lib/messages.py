@@ -106,17 +106,27 @@ def key_of(api):
     return _Message(f"{api}Request", 0).key
 
 
-def send(connection, api, version, **fields):
+def encode(api, version, **fields):
+    """What follows the client id of a request."""
     request = _Message(f"{api}Request", version)
-    connection.send(request.key, version, b"\0" * request.flexible + request.encode(request.name, fields))
+    return b"\0" * request.flexible + request.encode(request.name, fields)
+
+
+def decode(api, version, reader):
+    """What follows the correlation id of a response."""
+    response = _Message(f"{api}Response", version)
+    if api != "ApiVersions":
+        response.skip_tags(reader)
+    return response.decode(response.name, reader)
+
+
+def send(connection, api, version, **fields):
+    connection.send(key_of(api), version, encode(api, version, **fields))
 
 
 def receive(connection, api, version, correlation=None):
     """The answer to what was sent last, or to the request with that correlation id."""
-    response, reader = _Message(f"{api}Response", version), connection.receive(correlation)
-    if api != "ApiVersions":
-        response.skip_tags(reader)
-    return response.decode(response.name, reader)
+    return decode(api, version, connection.receive(correlation))
 
 
 def ask(connection, api, version, **fields):
