@@ -7,7 +7,7 @@
 //   builder.append(timestamp, key, value);
 //   Bytes batch = builder.finish();
 //
-// Records go through the codec as they are appended, so a builder holds compressed bytes only.
+// Records go to the codec as they are appended, so a builder holds at most 1 MiB of them uncompressed.
 
 #pragma once
 
@@ -52,6 +52,8 @@ class BatchBuilder {
   bool empty() const { return count_ == 0; }
   // Size of the batch if it ended now; below the truth while a codec holds bytes back.
   size_t size() const { return out_.size(); }
+  // Returns Compressor::held_bytes.
+  size_t held_bytes() const { return compressor_ ? compressor_->held_bytes() : 0; }
   // The size that one more record would add, uncompressed.
   static size_t record_size(int64_t timestamp_delta, int32_t offset_delta, std::optional<BytesView> key, std::optional<BytesView> value,
                             std::span<const Header> headers = {});

@@ -36,6 +36,7 @@ class CancellableCompressor final : public Compressor {
     }
   }
   void finish(Bytes& out) override { codec_->finish(out); }
+  size_t held_bytes() const override { return codec_->held_bytes(); }
 
  private:
   std::unique_ptr<Compressor> codec_;

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // gzip (RFC 1952): one or more members back to back. libdeflate is the fastest, but needs room for the whole output. ISA-L reads what is
-// larger, and says what is wrong with the rest. zlib compresses, with the levels that Apache Kafka has.
+// larger, and says what is wrong with the rest. libdeflate also compresses up to 1 MiB, and zlib what is larger.
 // Both readers accept some invalid streams, so validation uses strict_gzip.cc.
 
 #include <isa-l/igzip_lib.h>
@@ -90,13 +90,13 @@ class GzipDecompressor final : public Decompressor {
   bool ended_ = false;
 };
 
-class GzipCompressor final : public Compressor {
+class ZlibCompressor final : public Compressor {
  public:
-  explicit GzipCompressor(int level) {
+  explicit ZlibCompressor(int level) {
     CHECK(deflateInit2(&stream_, level == default_level ? Z_DEFAULT_COMPRESSION : level, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY) == Z_OK,
           "gzip level {}", level);
   }
-  ~GzipCompressor() override { deflateEnd(&stream_); }
+  ~ZlibCompressor() override { deflateEnd(&stream_); }
 
   void write(BytesView bytes, Bytes& out) override { run(bytes, out, Z_NO_FLUSH); }
   void finish(Bytes& out) override { run({}, out, Z_FINISH); }
@@ -116,6 +116,40 @@ class GzipCompressor final : public Compressor {
   }
 
   z_stream stream_{};
+};
+
+// libdeflate is twice as fast as zlib, but takes only a whole input.
+class GzipCompressor final : public Compressor {
+ public:
+  explicit GzipCompressor(int level) : level_(level) {}
+
+  void write(BytesView bytes, Bytes& out) override {
+    if (!stream_ && held_.size() + bytes.size() > max_held_bytes) stream_.emplace(level_).write(std::exchange(held_, {}), out);
+    if (stream_) stream_->write(bytes, out);
+    else held_.insert(held_.end(), bytes.begin(), bytes.end());
+  }
+
+  void finish(Bytes& out) override {
+    if (stream_) return stream_->finish(out);
+    const int level = level_ == default_level || level_ == Z_DEFAULT_COMPRESSION ? usual_level : level_;
+    const std::unique_ptr<libdeflate_compressor, void (*)(libdeflate_compressor*)> library(libdeflate_alloc_compressor(level), libdeflate_free_compressor);
+    CHECK(library != nullptr, "gzip level {}", level);
+    const size_t room = libdeflate_gzip_compress_bound(library.get(), held_.size());
+    const auto packed = std::make_unique_for_overwrite<uint8_t[]>(room);
+    const size_t size = libdeflate_gzip_compress(library.get(), held_.data(), held_.size(), packed.get(), room);
+    CHECK(size > 0);
+    out.insert(out.end(), packed.get(), packed.get() + size);
+  }
+
+  size_t held_bytes() const override { return held_.size(); }
+
+ private:
+  static constexpr size_t max_held_bytes = 1 << 20;
+  static constexpr int usual_level = 6;
+
+  int level_;
+  Bytes held_;
+  std::optional<ZlibCompressor> stream_;
 };
 
 }  // namespace

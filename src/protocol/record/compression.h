@@ -42,6 +42,8 @@ class Compressor {
   // Appends what comes out to `out`, perhaps later; finish() appends the rest.
   virtual void write(BytesView bytes, Bytes& out) = 0;
   virtual void finish(Bytes& out) = 0;
+  // Returns the bytes that finish() will compress in one call, if they can be more than a block of 64 KiB.
+  virtual size_t held_bytes() const { return 0; }
 };
 
 // `codec` is not none.

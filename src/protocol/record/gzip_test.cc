@@ -8,6 +8,7 @@
 
 #include "common/base/prng.h"
 #include "protocol/record/compression.h"
+#include "protocol/record/test_deflate.h"
 
 namespace castellan::record {
 namespace gzip_test {
@@ -30,8 +31,8 @@ Result<Bytes> read_all(BytesView input, size_t room) {
   }
 }
 
-std::optional<Bytes> by_zlib(BytesView input) {
-  Bytes out(1 << 16);
+std::optional<Bytes> by_zlib(BytesView input, size_t room = 1 << 16) {
+  Bytes out(room);
   z_stream stream{.next_in = const_cast<Bytef*>(input.data()),
                   .avail_in = static_cast<uInt>(input.size()),
                   .next_out = out.data(),
@@ -60,7 +61,7 @@ TEST(Gzip, members_follow_each_other_and_what_is_behind_the_last_is_ignored) {
       Bytes input, expected;
       for (int member = 0; member < 3; ++member) {
         const Bytes part = text(random, size);
-        const Bytes compressed = compress(Compression::gzip, part, level);
+        const Bytes compressed = compress_with_zlib(part, level);
         std::ranges::copy(part, std::back_inserter(expected));
         std::ranges::copy(member == 1 ? with_all_header_fields(compressed) : compressed, std::back_inserter(input));
         for (const size_t garbage : {0U, 3U, 40U}) {
@@ -79,7 +80,7 @@ TEST(Gzip, members_follow_each_other_and_what_is_behind_the_last_is_ignored) {
 
 TEST(Gzip, every_truncation_and_every_flipped_bit_is_judged_as_zlib_judges_it) {
   Prng random(2);
-  const Bytes plain = compress(Compression::gzip, text(random, 900));
+  const Bytes plain = compress_with_zlib(text(random, 900));
   for (const Bytes& good : {plain, with_all_header_fields(plain)}) {
     for (const size_t room : {size_t{61}, size_t{1} << 16}) {
       for (size_t size = 0; size < good.size(); ++size)
@@ -90,6 +91,22 @@ TEST(Gzip, every_truncation_and_every_flipped_bit_is_judged_as_zlib_judges_it) {
         const auto read = read_all(bad, room);
         EXPECT_TRUE((read ? std::optional(*read) : std::nullopt) == by_zlib(bad)) << bit << ' ' << room;
       }
+    }
+  }
+}
+
+TEST(Gzip, both_compressors_write_one_member_at_each_level) {
+  Prng random(1);
+  for (const size_t size : {0U, 1000U, 1U << 20, (1U << 20) + 1}) {
+    const Bytes plain = text(random, size);
+    for (const int level : {default_level, -1, 1, 9}) {
+      const auto compressor = make_compressor(Compression::gzip, level);
+      Bytes packed;
+      compressor->write(BytesView(plain).first(size / 3), packed);
+      compressor->write(BytesView(plain).subspan(size / 3), packed);
+      EXPECT_EQ(compressor->held_bytes(), size <= 1 << 20 ? size : 0);
+      compressor->finish(packed);
+      EXPECT_TRUE(by_zlib(packed, size + 1) == plain) << size << " bytes at level " << level;
     }
   }
 }

@@ -25,7 +25,7 @@ class ProduceValidator {
   enum class Progress : uint8_t {
     done,
     more,
-    large_record,  // the next record alone may cost more than max_step_cost: only an unlimited step takes it
+    large_record,  // the next step may cost more than max_step_cost: only an unlimited one goes on
     over_limit,    // the next record would pass the cost limit: every step says so until the limit is raised
   };
   // Costs are in bytes to decompress, of which a megabyte takes about a millisecond.

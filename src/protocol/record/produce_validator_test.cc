@@ -44,6 +44,20 @@ TEST(ProduceValidator, a_record_that_is_too_large_for_a_step_waits_for_an_unlimi
   EXPECT_TRUE(validator.take_result());
 }
 
+TEST(ProduceValidator, a_limited_step_compresses_no_large_batch_with_gzip) {
+  const ProduceRules rules{.compression = Compression::gzip};
+  for (const int records : {300, 3000}) {
+    Bytes batch = batch_of(Compression::none, records, 100);
+    const std::atomic<bool> cancelled = false;
+    ProduceValidator validator(batch, rules, now, true, &cancelled);
+    Progress progress = Progress::more;
+    while (progress == Progress::more) progress = validator.step(10'000);
+    EXPECT_EQ(progress, records == 300 ? Progress::done : Progress::large_record);
+    EXPECT_EQ(validator.step(ProduceValidator::unlimited), Progress::done);
+    EXPECT_EQ(BatchView(validator.take_result().value().batch).records_count(), records);
+  }
+}
+
 TEST(ProduceValidator, no_step_passes_the_cost_limit) {
   const ProduceRules rules;
   Bytes batch = batch_of(Compression::zstd, 10, 1000);

@@ -306,7 +306,9 @@ TEST(StrictGzip, the_blocks_of_an_ordinary_compressor_go_to_the_fast_libraries) 
   Prng random(1);
   for (const int level : {1, 6, 9}) {
     for (const size_t size : {1000U, 300'000U}) {
-      const auto block = classify_deflate_block(compress(Compression::gzip, words(random, size), level), 80);
+      const Bytes plain = words(random, size);
+      EXPECT_TRUE(classify_deflate_block(compress(Compression::gzip, plain, level), 80).is_regular);
+      const auto block = classify_deflate_block(compress_with_zlib(plain, level), 80);
       EXPECT_TRUE(block.is_regular);
       EXPECT_EQ(block.is_final, size == 1000);
     }

@@ -12,6 +12,20 @@
 
 namespace castellan::record {
 
+// Returns a gzip member as a Java client writes it.
+inline Bytes compress_with_zlib(BytesView plain, int level = Z_DEFAULT_COMPRESSION) {
+  Bytes out(plain.size() + 1000);
+  z_stream stream{.next_in = const_cast<Bytef*>(plain.data()),
+                  .avail_in = static_cast<uInt>(plain.size()),
+                  .next_out = out.data(),
+                  .avail_out = static_cast<uInt>(out.size())};
+  deflateInit2(&stream, level, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY);
+  deflate(&stream, Z_FINISH);
+  out.resize(stream.total_out);
+  deflateEnd(&stream);
+  return out;
+}
+
 // Lengths of codewords by symbol.
 using TestCode = std::map<unsigned, unsigned>;
 

@@ -198,7 +198,7 @@ Result<ProduceValidator::Progress> ProduceValidator::inspect(size_t budget) {
                   inspection_.records, next_size, rules_.max_decompressed_bytes);
     needed_cost_ = cost_ + record_cost + next_size * byte_cost;
     if (needed_cost_ > cost_limit_) return Progress::over_limit;
-    if (is_limited && next_size * byte_cost > max_step_cost) return Progress::large_record;
+    if (is_limited && (next_size + (builder_ ? builder_->held_bytes() : 0)) * byte_cost > max_step_cost) return Progress::large_record;
     cost_ = needed_cost_;
     TRY(const bool more, reader_->next(record));
     if (!more) break;
