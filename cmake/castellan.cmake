@@ -115,8 +115,6 @@ if(CASTELLAN_SANITIZE)
 endif()
 if(NOT CASTELLAN_PLANTED_FAULTS)
   target_compile_definitions(castellan_flags INTERFACE CASTELLAN_WITHOUT_PLANTED_FAULTS)
-  # At -O2, gcc 12 wrongly reports the error of a successful std::expected. The sim preset keeps this warning.
-  target_compile_options(castellan_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 endif()
 if(CASTELLAN_FUZZ)
   target_compile_options(castellan_flags INTERFACE -fsanitize=fuzzer-no-link)

@@ -20,7 +20,7 @@ constexpr uint64_t journal_id = 5;
 
 class NoSurroundings final : public io::Workers, public io::Clock {
  public:
-  void run(std::function<void()> /*task*/) override {}
+  void run(Task /*task*/) override {}
   MonotonicTime monotonic() const override { return {}; }
   WallTime wall() const override { return {}; }
 };

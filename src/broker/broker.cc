@@ -100,6 +100,7 @@ Broker::Broker(Surroundings surroundings, Options options)
                .write_behind = surroundings.write_behind,
                .directory_threads = directory_threads_.get(),
                .is_in_memory = options_.is_in_memory,
+               .may_start_threads = surroundings.may_start_threads,
                .journal_id = options_.journal_id,
                .cleaner_bytes = options_.cleaner_bytes},
       metrics_(std::make_unique<Metrics>(options_.metrics ? *options_.metrics : *own_registry_)),

@@ -109,6 +109,7 @@ struct Surroundings {
   std::function<MonotonicTime()> reactor_0_busy_since;
   bool keeps_reserve = false;  // `files` is an io::SpaceLimitedFiles
   io::WriteBehindFiles* write_behind = nullptr;  // a layer of `files`, or none
+  bool may_start_threads = false;                // which close the logs at a stop
 };
 
 struct Options {

@@ -70,10 +70,10 @@ TEST(Listing, metadata_is_of_one_image) {
   node.create_topic("a", 1);
   const TopicId deleted = node.create_topic("b", 1);
   const auto request = node.begin(all_topics(12), 12);
-  const auto rest = std::exchange(node.loop.tasks, {});
+  auto rest = std::exchange(node.loop.tasks, {});
   node.delete_topic(deleted);
   node.create_topic("c", 1);
-  node.loop.tasks = rest;
+  node.loop.tasks = std::move(rest);
   node.loop.run();
   const auto topics = node.read<wire::MetadataResponse>(*request).topics;
   ASSERT_EQ(topics.size(), 2U);

@@ -26,7 +26,7 @@ struct Others : io::Reactors {
   bool start(size_t /*reactor*/) override { return true; }
 
   struct Thread : io::Workers {
-    void run(std::function<void()> task) override { tasks.post(std::move(task)); }
+    void run(Task task) override { tasks.post(std::move(task)); }
     TestLoop tasks;
   };
   TestLoop other;

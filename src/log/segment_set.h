@@ -79,7 +79,6 @@ class SegmentSet {
   // The open has found sealed segments that lack an index file. A rebuild reads all headers of a segment, so the owner
   // runs it on a thread that may wait. What is left after an error or a cancellation is rebuilt on its first use.
   void note_unindexed(Iterator segment) { unindexed_.push_back(segment->second); }
-  bool lacks_indexes() const { return !unindexed_.empty(); }
   void rebuild_missing_indexes(int32_t index_interval_bytes, const std::atomic<bool>& cancelled) const;
   // Closes all files until they are needed again.
   void let_go();

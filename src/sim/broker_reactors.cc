@@ -14,7 +14,7 @@ class BrokerReactors::Other final : public io::Loop, public io::Channel, public 
         all_(all),
         index_(index) {}
 
-  void post(std::function<void()> task) override {
+  void post(Task task) override {
     if (!lane) return;
     lane->post([this, task = std::move(task)] {
       all_.end_handler();  // a checker may have claimed partitions

@@ -22,7 +22,7 @@ class BrokerReactors final : private io::Reactors {
  public:
   struct Owner {
     // Runs a task of another reactor, unless the process has ended.
-    std::function<void(const std::function<void()>& task)> run;
+    std::function<void(const Task& task)> run;
     std::function<void(size_t reactor)> tick;
     std::function<void(size_t reactor)> before_lock;  // may be empty
   };
@@ -45,7 +45,7 @@ class BrokerReactors final : private io::Reactors {
   void stop();
 
   // For reactor 0's io::Loop. The owner calls end_handler after each of its tasks.
-  void after_handler(std::function<void()> task) { after_handler_.push_back(std::move(task)); }
+  void after_handler(Task task) { after_handler_.push_back(std::move(task)); }
   void end_handler();
 
  private:
@@ -60,7 +60,7 @@ class BrokerReactors final : private io::Reactors {
   std::vector<std::shared_ptr<Other>> others_;
   io::ReactorBalancer balancer_;
   std::optional<int16_t> api_in_handler_;
-  std::vector<std::function<void()>> after_handler_;
+  std::vector<Task> after_handler_;
 };
 
 }  // namespace castellan::sim

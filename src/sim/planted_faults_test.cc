@@ -52,13 +52,8 @@ void record_seed(const PlantedFault& fault, uint64_t seed, std::string_view chec
 
 bool of_journal(Fault fault) { return fault >= Fault::journal_not_awaited && fault <= Fault::move_compares_recovery_points; }
 
-// The explorer has the faults of leadership, broker/replica_tests/planted_journal_faults_test.cc two of the journal,
-// and broker/produce/pipelined_produce_test.cc the last one.
-bool has_seed(const PlantedFault& planted) {
-  using enum Fault;
-  constexpr Fault others[] = {journal_entry_before_flush, move_compares_recovery_points, refused_request_released};
-  return !planted.of_leadership() && !std::ranges::contains(others, planted.fault);
-}
+// The explorer has the faults of leadership, and broker/produce/pipelined_produce_test.cc the last one.
+bool has_seed(const PlantedFault& planted) { return !planted.of_leadership() && planted.fault != Fault::refused_request_released; }
 
 // A run of the whole cluster is expensive. So the search skips the seeds whose plan lacks what the fault needs.
 bool may_find(Fault fault, uint64_t seed) {
@@ -109,6 +104,8 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::journal_tail_passes_entry:
     case Fault::journal_stale_group_accepted: return journals && plan.has(power);
     case Fault::journal_cut_omitted: return journals && plan.journal_bytes >= 1 << 20 && plan.has(leader_flap) && !shortage && !plan.damages_records();
+    case Fault::journal_entry_before_flush: return journals && plan.has(leader_flap) && !shortage && !plan.damages_records();
+    case Fault::move_compares_recovery_points:
     case Fault::journal_replay_ignores_epoch: return journals && plan.has(move) && !plan.damages_records();
     case Fault::idle_despite_change:
     case Fault::waiter_registered_late: return plan.preemption > 0.05 && plan.max_preemption_ms > 1;

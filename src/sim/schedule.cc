@@ -72,7 +72,7 @@ bool Schedule::run_one(MonotonicTime until) {
 
 Schedule::Lane::~Lane() { schedule_.slots_[slot_].lane = nullptr; }
 
-void Schedule::Lane::post(std::function<void()> work) {
+void Schedule::Lane::post(Task work) {
   const auto range = (delays_.last - delays_.first).count();
   const auto delay = delays_.first + Duration(range > 0 ? static_cast<int64_t>(random_.below(static_cast<uint64_t>(range))) : 0);
   last_due_ = std::max(last_due_, schedule_.now_ + delay);

@@ -27,7 +27,7 @@ namespace castellan::sim {
 
 class Schedule {
  public:
-  using Work = std::function<void()>;
+  using Work = Task;
   class Lane;
 
   // How long a piece of work waits before it runs; drawn for each.
@@ -81,7 +81,7 @@ class Schedule::Lane final : public quorum::Executor {
  public:
   ~Lane() override;
 
-  void post(std::function<void()> work) override;
+  void post(Task work) override;
   void attach(quorum::Loop* loop, const SkewedClock* clock);
   // Nothing runs before `time`: a stopped process, or a disk that hangs.
   void hold_until(MonotonicTime time) { held_until_ = std::max(held_until_, time); }

@@ -26,13 +26,14 @@ class ProduceCheckpoints : public testing::Test {
   void hold_workers() {
     test_.workers.before = [this] { queued_ = test_.loop.tasks.size(); };
     test_.workers.meanwhile = [this] {
-      for (auto& tasks = test_.loop.tasks; tasks.size() > queued_; tasks.pop_back()) held_.push_back(tasks.back());
+      for (auto& tasks = test_.loop.tasks; tasks.size() > queued_; tasks.pop_back())
+        held_.push_back(std::move(tasks.back()));
       hold_workers();
     };
   }
   void release_workers() {
     test_.workers.before = test_.workers.meanwhile = nullptr;
-    for (const auto& task : std::exchange(held_, {})) test_.loop.post(task);
+    for (Task& task : std::exchange(held_, {})) test_.loop.post(std::move(task));
     test_.loop.run();
   }
   store::Partition& partition() { return *test_.broker->partitions().find("t", 0).partition; }
@@ -51,7 +52,7 @@ class ProduceCheckpoints : public testing::Test {
   TestBroker test_;
   TopicId topic_;
   size_t queued_ = 0;
-  std::vector<std::function<void()>> held_;
+  std::vector<Task> held_;
 };
 
 TEST_F(ProduceCheckpoints, waits_for_a_lowered_recovery_point) {

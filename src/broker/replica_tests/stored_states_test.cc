@@ -86,11 +86,14 @@ TEST_F(StoredStates, an_unreadable_mark_keeps_the_replica_offline) {
 TEST_F(StoredStates, a_mark_that_cannot_be_removed_stays_until_the_next_start) {
   add_file(mark);
   fail_operation(Operation::remove, std::string(mark));
-  start_with_leader(2, {1, 2});
+  start_with_leader(2, {2});
+  join_isr();
   EXPECT_EQ(state(), FolderState::whole);
   disk_->fail_when({});
   test_->broker->partitions().close(1);
-  start_with_leader(2, {1, 2});
+  start_with_leader(2, {2});
+  EXPECT_TRUE(has_file(mark));
+  join_isr();
   EXPECT_FALSE(has_file(mark));
 }
 

@@ -22,13 +22,13 @@ using Operation = io::MemoryFileSystem::Operation;
 // Its tasks wait while it is held.
 class HeldWorkers final : public io::Workers {
  public:
-  void run(std::function<void()> task) override {
+  void run(Task task) override {
     if (is_held) tasks.push_back(std::move(task));
     else task();
   }
 
   bool is_held = false;
-  std::vector<std::function<void()>> tasks;
+  std::vector<Task> tasks;
 };
 
 // One broker with the topic "t". Its first three records are in a flushed log, and its journal has a file.

@@ -18,7 +18,7 @@ namespace write_group_test {
 
 // Its tasks wait while it is held.
 struct HeldWorkers final : io::Workers {
-  void run(std::function<void()> task) override {
+  void run(Task task) override {
     tasks.push_back(std::move(task));
     if (!is_held) release();
   }
@@ -27,7 +27,7 @@ struct HeldWorkers final : io::Workers {
     for (const auto& task : std::exchange(tasks, {})) task();
   }
   bool is_held = false;
-  std::vector<std::function<void()>> tasks;
+  std::vector<Task> tasks;
 };
 
 class WriteGroups : public testing::Test {

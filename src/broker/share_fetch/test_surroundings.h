@@ -29,13 +29,13 @@ class TestLoop final : public io::Clock, public io::Loop, public io::Workers, pu
  public:
   MonotonicTime monotonic() const override { return time.monotonic; }
   WallTime wall() const override { return time.wall; }
-  void post(std::function<void()> task) override { tasks.push_back(std::move(task)); }
+  void post(Task task) override { tasks.push_back(std::move(task)); }
   void wake_at(MonotonicTime) override {}
-  void run(std::function<void()> task) override { post(std::move(task)); }
+  void run(Task task) override { post(std::move(task)); }
   void call(io::ControllerRequest, Callback) override {}
 
   Now time{{1'000'000'000}, {1'700'000'000'000}};
-  std::deque<std::function<void()>> tasks;
+  std::deque<Task> tasks;
 };
 
 class TestSurroundings {

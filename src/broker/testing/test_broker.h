@@ -45,8 +45,8 @@ class TestClock : public io::Clock {
 
 class TestLoop : public io::Loop {
  public:
-  void post(std::function<void()> task) override { tasks.push_back(std::move(task)); }
-  void after_handler(std::function<void()> task) override { tasks.push_front(std::move(task)); }
+  void post(Task task) override { tasks.push_back(std::move(task)); }
+  void after_handler(Task task) override { tasks.push_front(std::move(task)); }
   void wake_at(MonotonicTime) override {}
   void run() {
     while (!tasks.empty()) {
@@ -55,12 +55,12 @@ class TestLoop : public io::Loop {
       task();
     }
   }
-  std::deque<std::function<void()>> tasks;
+  std::deque<Task> tasks;
 };
 
 class TestWorkers : public io::Workers {
  public:
-  void run(std::function<void()> task) override {
+  void run(Task task) override {
     if (const auto first = std::exchange(before, nullptr)) first();
     working = true;
     task();

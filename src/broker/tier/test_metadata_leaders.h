@@ -231,9 +231,9 @@ class MetadataTopicFixture : public testing::Test,
  private:
   MonotonicTime monotonic() const override { return now_; }
   WallTime wall() const override { return {1000}; }
-  void post(std::function<void()> task) override { tasks_.push_back(std::move(task)); }
+  void post(Task task) override { tasks_.push_back(std::move(task)); }
   void wake_at(MonotonicTime) override {}
-  void run(std::function<void()>) override { ADD_FAILURE() << "no worker is needed"; }
+  void run(Task) override { ADD_FAILURE() << "no worker is needed"; }
   void call(io::ControllerRequest, Callback) override { ADD_FAILURE() << "no controller is needed"; }
 
   static config::ServerConfigPtr server_config() {
@@ -247,7 +247,7 @@ class MetadataTopicFixture : public testing::Test,
 
   std::shared_ptr<spdlog::logger> logger_ = spdlog::default_logger();
   MonotonicTime now_{1'000'000'000};
-  std::deque<std::function<void()>> tasks_;
+  std::deque<Task> tasks_;
   io::MemoryFileSystem files_;
   io::ParallelWorkers workers_{nullptr};
   metrics::Registry registry_;

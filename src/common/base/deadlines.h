@@ -15,6 +15,7 @@
 #include <map>
 
 #include "common/base/time.h"
+#include "common/base/task.h"
 
 namespace castellan {
 
@@ -22,7 +23,7 @@ class Deadlines {
  public:
   using Id = std::pair<MonotonicTime, uint64_t>;
 
-  Id add(MonotonicTime due, std::function<void()> action) {
+  Id add(MonotonicTime due, Task action) {
     const Id id{due, ++last_};
     entries_.emplace(id, std::move(action));
     if (due < announced_ && on_earlier) {
@@ -35,7 +36,7 @@ class Deadlines {
   void cancel(const Id& id) { entries_.erase(id); }
 
   // Removes the earliest action that is due. Empty when none is: the loop is then told when to wake up next.
-  std::function<void()> take_due(MonotonicTime now) {
+  Task take_due(MonotonicTime now) {
     if (next() <= now && !entries_.empty()) return std::move(entries_.extract(entries_.begin()).mapped());
     announced_ = next();
     if (!entries_.empty() && on_earlier) on_earlier(announced_);
@@ -51,7 +52,7 @@ class Deadlines {
   std::function<void(MonotonicTime)> on_earlier;
 
  private:
-  std::map<Id, std::function<void()>> entries_;
+  std::map<Id, Task> entries_;
   MonotonicTime announced_ = MonotonicTime::never();
   uint64_t last_ = 0;
 };

@@ -24,9 +24,9 @@ class Surroundings final : public io::Clock, public io::Loop, public io::Workers
  public:
   MonotonicTime monotonic() const override { return {0}; }
   WallTime wall() const override { return {0}; }
-  void post(std::function<void()> task) override { tasks_.push_back(std::move(task)); }
+  void post(Task task) override { tasks_.push_back(std::move(task)); }
   void wake_at(MonotonicTime) override {}
-  void run(std::function<void()>) override { ADD_FAILURE() << "no worker is needed"; }
+  void run(Task) override { ADD_FAILURE() << "no worker is needed"; }
   void call(io::ControllerRequest, Callback) override { ADD_FAILURE() << "no controller is needed"; }
 
   void run_posted() {
@@ -34,7 +34,7 @@ class Surroundings final : public io::Clock, public io::Loop, public io::Workers
   }
 
  private:
-  std::deque<std::function<void()>> tasks_;
+  std::deque<Task> tasks_;
 };
 
 config::ServerConfigPtr server_config() {

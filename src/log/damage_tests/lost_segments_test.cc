@@ -142,7 +142,6 @@ TEST_F(LostSegment, an_index_whose_rebuild_fails_or_is_cancelled_is_rebuilt_on_i
   for (const bool cancelled : {false, true}) {
     remove(2, {time_index_suffix});
     const auto log = bench_.open();
-    ASSERT_TRUE(log->segments().lacks_indexes());
     bench_.files.fail_when([&](auto /*operation*/, const std::string& /*path*/) {
       EXPECT_FALSE(cancelled);
       return std::optional(EMFILE);

@@ -99,11 +99,11 @@ class JournalTest : public LogTest, io::Workers, io::Clock {
   int upkeep_failures_ = 0;
 
  private:
-  void run(std::function<void()> task) override { tasks_.push_back(std::move(task)); }
+  void run(Task task) override { tasks_.push_back(std::move(task)); }
   MonotonicTime monotonic() const override { return {}; }
   WallTime wall() const override { return {}; }
 
-  std::deque<std::function<void()>> tasks_;
+  std::deque<Task> tasks_;
 };
 
 }  // namespace castellan::log

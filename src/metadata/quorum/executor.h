@@ -9,6 +9,7 @@
 #include <functional>
 
 #include "common/base/time.h"
+#include "common/base/task.h"
 
 namespace castellan::quorum {
 
@@ -16,7 +17,7 @@ class Executor {
  public:
   virtual ~Executor() = default;
   // Runs `work` later, in the order of the posts, never from inside post. Any thread.
-  virtual void post(std::function<void()> work) = 0;
+  virtual void post(Task work) = 0;
 };
 
 class Loop {

@@ -14,7 +14,7 @@ namespace castellan::quorum {
 Mailbox::Mailbox() { CHECK(::sem_init(&woken_, 0, 0) == 0, "no semaphore: {}", std::strerror(errno)); }
 Mailbox::~Mailbox() { ::sem_destroy(&woken_); }
 
-void Mailbox::post(std::function<void()> work) {
+void Mailbox::post(Task work) {
   std::unique_lock lock(mutex_);
   if (closed_) return;
   work_.push_back(std::move(work));
@@ -51,7 +51,7 @@ void Mailbox::sleep(std::unique_lock<std::mutex>& lock, MonotonicTime until) {
 }
 
 void Mailbox::run(const io::Clock& clock, Loop* loop) {
-  std::vector<std::function<void()>> batch;
+  std::vector<Task> batch;
   std::unique_lock lock(mutex_);
   for (;;) {
     if (work_.empty() && !closed_) {

@@ -27,7 +27,7 @@ class Mailbox final : public Executor {
  public:
   Mailbox();
   ~Mailbox() override;
-  void post(std::function<void()> work) override;
+  void post(Task work) override;
   // Runs what is posted, and wakes `loop` (when there is one) at its deadlines, until close(). What was posted before close() is
   // still run; what comes later is dropped.
   void run(const io::Clock& clock, Loop* loop = nullptr);
@@ -41,7 +41,7 @@ class Mailbox final : public Executor {
   // A semaphore and no condition variable: waking costs one system call and one wait, not four, and its clock is the monotonic one.
   sem_t woken_;
   bool sleeping_ = false;  // then one post of the semaphore is owed, when there is something to do
-  std::vector<std::function<void()>> work_;
+  std::vector<Task> work_;
   bool closed_ = false;
 };
 

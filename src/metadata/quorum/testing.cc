@@ -21,7 +21,7 @@
 
 namespace castellan::quorum {
 
-void World::Lane::post(std::function<void()> work) {
+void World::Lane::post(Task work) {
   const auto range = (delays_.last - delays_.first).count();
   const auto delay = delays_.first + Duration(range > 0 ? static_cast<int64_t>(world_.random_.below(static_cast<uint64_t>(range))) : 0);
   last_due_ = std::max(last_due_, world_.now_ + delay);

@@ -30,7 +30,7 @@ class World final : public io::Clock {
   class Lane final : public Executor {
    public:
     Lane(World& world, Delays delays) : world_(world), delays_(delays) {}
-    void post(std::function<void()> work) override;
+    void post(Task work) override;
     // Woken at its deadlines. The lane's work stops with it: nothing may refer to a loop that is gone.
     void attach(Loop* loop) { loop_ = loop; }
     // What is posted from now on is not done before that time is over.
@@ -42,7 +42,7 @@ class World final : public io::Clock {
     Delays delays_;
     Loop* loop_ = nullptr;
     MonotonicTime last_due_;
-    std::vector<std::pair<MonotonicTime, std::function<void()>>> work_;
+    std::vector<std::pair<MonotonicTime, Task>> work_;
     size_t next_ = 0;
   };
 

@@ -30,16 +30,16 @@ class BlockingLoop final : public io::Loop, public io::Workers {
     return std::move(*result);
   }
 
-  void post(std::function<void()> task) override {
+  void post(Task task) override {
     const std::lock_guard lock(mutex_);
     tasks_.push_back(std::move(task));
     posted_.notify_one();
   }
-  void run(std::function<void()> task) override { post(std::move(task)); }
+  void run(Task task) override { post(std::move(task)); }
   void wake_at(MonotonicTime /*due*/) override {}
 
  private:
-  std::function<void()> take() {
+  Task take() {
     std::unique_lock lock(mutex_);
     posted_.wait(lock, [this] { return !tasks_.empty(); });
     auto task = std::move(tasks_.front());
@@ -49,7 +49,7 @@ class BlockingLoop final : public io::Loop, public io::Workers {
 
   std::mutex mutex_;
   std::condition_variable posted_;
-  std::deque<std::function<void()>> tasks_;
+  std::deque<Task> tasks_;
 };
 
 }  // namespace castellan::objects

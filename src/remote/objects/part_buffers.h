@@ -48,7 +48,7 @@ class PartBuffers {
  private:
   // The kernel needs milliseconds to take a part's pages back, so a worker frees them.
   void release(Bytes buffer) {
-    around_.workers.run([held = std::make_shared<Bytes>(std::move(buffer))] { *held = Bytes(); });
+    around_.workers.run([held = std::move(buffer)] mutable { held = Bytes(); });
   }
 
   const Surroundings& around_;

@@ -100,7 +100,7 @@ Reader& Rig::reader() {
 
 bool Rig::step() {
   if (posted_.empty() && tasks_.empty()) return false;
-  std::function<void()> task;
+  Task task;
   if (tasks_.empty() || (!posted_.empty() && random_.chance(0.5))) {
     task = std::move(posted_.front());
     posted_.pop_front();

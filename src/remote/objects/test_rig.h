@@ -118,16 +118,16 @@ class Rig : private io::Loop, private io::Workers, private io::Clock {
   io::MemoryObjectStore store{bucket, [this](std::function<void()> task) { run(std::move(task)); }};
 
  private:
-  void post(std::function<void()> task) override { posted_.push_back(std::move(task)); }
+  void post(Task task) override { posted_.push_back(std::move(task)); }
   void wake_at(MonotonicTime /*due*/) override {}
-  void run(std::function<void()> task) override { tasks_.push_back(std::move(task)); }
+  void run(Task task) override { tasks_.push_back(std::move(task)); }
   WallTime wall() const override { return {}; }
   bool run_until_progress();
 
   Prng random_;
   MonotonicTime now_{1'000'000'000'000};
-  std::deque<std::function<void()>> posted_;
-  std::vector<std::function<void()>> tasks_;
+  std::deque<Task> posted_;
+  std::vector<Task> tasks_;
   io::MemoryObjectStore::Hook decide_;
   uint64_t progress_count_ = 0;
   std::optional<Writer> writer_;

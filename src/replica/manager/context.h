@@ -41,7 +41,7 @@ struct Context {
   io::Workers& workers;
   io::Workers& readers;              // for cold reads
   io::ParallelWorkers& cleaners;     // for compaction, which takes long: syncs and deletions do not wait behind it
-  io::ParallelWorkers& log_loaders;  // for opening logs that need recovery
+  io::ParallelWorkers& log_loaders;  // for opening logs
   io::ControllerChannel& controller;
 
   NodeId node_id;
@@ -63,6 +63,7 @@ struct Context {
   DirectoryThreads* directory_threads = nullptr;  // none: workers and readers
   WriteGroup* write_group = nullptr;              // this reactor's; its Processor sets it
   bool is_in_memory = false;                      // No log directory survives a power failure, so nothing is synced.
+  bool may_start_threads = false;                 // Otherwise all threads are simulated.
   uint64_t journal_id = 0;                        // for a journal that is new
   size_t cleaner_bytes = SIZE_MAX;                // limits the default of log.cleaner.dedupe.buffer.size
 

@@ -11,6 +11,7 @@
 #include "replica/manager/replica_manager.h"
 #include "system/io/file_system_sync.h"
 #include "system/io/write_behind_files.h"
+#include "system/io/in_parallel.h"
 
 namespace castellan::store {
 
@@ -56,14 +57,15 @@ bool ReplicaManager::close_logs(std::span<Partition*> partitions) {
     spdlog::error("{} was not closed cleanly: {}", partition.name(), error.message);
     clean = false;
   };
+  std::vector<log::Log*> logs;
+  for (Partition* partition : partitions) logs.push_back(partition->log());
+  std::vector<Result<log::FlushTask>> begun(logs.size());
+  const auto threads = context_.may_start_threads ? context_.server().values.integer("num.recovery.threads.per.data.dir") : 1;
+  io::for_each_in_parallel(logs.size(), static_cast<size_t>(threads), "closer", [&](size_t i) { begun[i] = logs[i]->begin_close(); });
   std::vector<std::pair<Partition*, log::FlushTask>> tasks;
-  for (Partition* partition : partitions) {
-    auto begun = partition->log()->begin_close();
-    if (!begun) {
-      complain(*partition, begun.error());
-      continue;
-    }
-    tasks.emplace_back(partition, std::move(*begun));
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    if (begun[i]) tasks.emplace_back(partitions[i], std::move(*begun[i]));
+    else complain(*partitions[i], begun[i].error());
   }
   // Each log has half a dozen files: one sync of the file system for all of them is a matter of moments, one by one of minutes.
   io::FileSystemSync& file_system = *directories().by_path(partitions.front()->directory())->file_system;

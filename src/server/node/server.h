@@ -73,11 +73,11 @@ class Server : public io::Loop {
   bool is_logging_in() { return quorum_logins_.is_busy() || broker_logins_.is_busy() || (page_ && page_->is_logging_in()); }
 
   // io::Loop
-  void post(std::function<void()> task) override { reactor_.post(std::move(task)); }
-  void defer(std::function<void()> task) override { reactor_.defer(std::move(task)); }
-  void defer_behind_input(std::function<void()> task) override { reactor_.defer_behind_input(std::move(task)); }
-  void after_handler(std::function<void()> task) override { reactor_.turns().after_handler(std::move(task)); }
-  void run_timed(const std::function<void()>& task) override { reactor_.turns().run(task); }
+  void post(Task task) override { reactor_.post(std::move(task)); }
+  void defer(Task task) override { reactor_.defer(std::move(task)); }
+  void defer_behind_input(Task task) override { reactor_.defer_behind_input(std::move(task)); }
+  void after_handler(Task task) override { reactor_.turns().after_handler(std::move(task)); }
+  void run_timed(const Task& task) override { reactor_.turns().run(task); }
   void wake_at(MonotonicTime due) override { reactor_.arm(due); }
 
  private:

@@ -140,7 +140,7 @@ Result<void> Server::open() {
   if (security_->is_needed()) options.logged_access = [&logged](const image::Image& image) { logged = image; };
   quorum_channel_ = std::make_unique<net::TcpChannel>(
       quorum_reactor_, net::TcpChannelOptions{.client_id = fmt::format("raft-client-{}", config_->node_id),
-                                              .post = [this](std::function<void()> work) { raft_.post(std::move(work)); },
+                                              .post = [this](Task work) { raft_.post(std::move(work)); },
                                               .make_transport = security_->towards_controllers(), .handshake_pool = &quorum_logins_});
   counted_quorum_channel_ = std::make_unique<CountedRaftChannel>(*quorum_channel_, metrics_);
   // Snapshots can wait for room, and are large.
@@ -185,7 +185,7 @@ void Server::export_turns() {
 void Server::open_heartbeat_keeper() {
   heartbeat_channel_ = std::make_unique<net::TcpChannel>(
       quorum_reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id),
-                                              .post = [](const std::function<void()>& work) { work(); },
+                                              .post = [](const Task& work) { work(); },
                                               .make_transport = security_->towards_controllers(), .handshake_pool = &quorum_logins_,
                                               .watched = {heartbeat_key, [this] { reactor_.post([this] { broker_->on_controller_disconnected(); }); }}});
   const Duration interval = config_->milliseconds("broker.heartbeat.interval.ms");
@@ -203,7 +203,7 @@ void Server::open_heartbeat_keeper() {
 
 Result<void> Server::open_broker() {
   const auto as_turn = [this](const char* what) {
-    return [this, what](const std::function<void()>& work) { reactor_.turns().run(work, [what] { return what; }); };
+    return [this, what](const Task& work) { reactor_.turns().run(work, [what] { return what; }); };
   };
   broker_channel_ = std::make_unique<net::TcpChannel>(
       reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id), .post = as_turn("a response of the controller"),
@@ -266,6 +266,7 @@ Result<void> Server::open_broker() {
   broker::Surroundings surroundings{.files = log_files_->files(), .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *heartbeat_keeper_,
                                     .brokers = *replica_channel_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_};
   surroundings.keeps_reserve = true;
+  surroundings.may_start_threads = true;
   surroundings.write_behind = log_files_->write_behind();
   broker_threads_.add_to(surroundings, to_brokers);
   broker_ = std::make_unique<broker::Broker>(std::move(surroundings), std::move(options));

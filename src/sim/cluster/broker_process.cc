@@ -124,6 +124,10 @@ BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk&
   reactors_->add_to(surroundings);
   broker_ = std::make_unique<broker::Broker>(std::move(surroundings), std::move(options));
   disk_.before_operation = std::bind_front(&BrokerProcess::before_file_operation, this);
+  observed_files_.before_truncation = std::bind_front(&BrokerProcess::before_truncation, this);
+  observed_files_.before_rename = [this](const std::string& from, const std::string& to) {
+    if (*alive_ && environment_.before_rename) environment_.before_rename(observer_.id(), from, to);
+  };
 }
 
 // Queued work first: it may own parts of the broker.
@@ -197,7 +201,7 @@ void BrokerProcess::receive(quorum::MetadataRequest request, quorum::MetadataNod
   });
 }
 
-void BrokerProcess::post(std::function<void()> task) {
+void BrokerProcess::post(Task task) {
   if (!*alive_) return;
   loop_->post([this, task = std::move(task)] {
     run_on_reactor(task);
@@ -210,7 +214,7 @@ void BrokerProcess::set_on_loop(bool on_loop) {
   io::WriteBehindFiles::set_event_loop(on_loop);
 }
 
-void BrokerProcess::run_on_reactor(const std::function<void()>& task) {
+void BrokerProcess::run_on_reactor(const Task& task) {
   if (!*alive_) return;
   environment_.running_broker = observer_.id();
   set_on_loop(true);
@@ -239,6 +243,12 @@ void BrokerProcess::before_lock(size_t reactor) {
   environment_.interleave(time);
   set_on_loop(true);
   locks_of_task_ = 1;
+}
+
+// Holds the flushes back at times, while the journal works. A real flush after a truncation is slow too.
+void BrokerProcess::before_truncation() {
+  if (!environment_.plan.syncs || environment_.calm || !environment_.random.chance(0.5)) return;
+  flushes_hang_until_ = environment_.schedule.now() + microseconds(environment_.random.between(1, 300'000));
 }
 
 io::Workers* BrokerProcess::thread(std::string_view kind, size_t number) {

@@ -52,8 +52,8 @@ class BrokerProcess final : public io::Loop {
   MonotonicTime threads_hang_until;
 
   // io::Loop
-  void post(std::function<void()> task) override;
-  void after_handler(std::function<void()> task) override { reactors_->after_handler(std::move(task)); }
+  void post(Task task) override;
+  void after_handler(Task task) override { reactors_->after_handler(std::move(task)); }
   void wake_at(MonotonicTime due) override;
 
  private:
@@ -62,8 +62,9 @@ class BrokerProcess final : public io::Loop {
 
   void before_file_operation(FileOperation operation, FileKind kind);
   void before_lock(size_t reactor);
+  void before_truncation();
   void set_on_loop(bool on_loop);
-  void run_on_reactor(const std::function<void()>& task);
+  void run_on_reactor(const Task& task);
   io::Workers* thread(std::string_view kind, size_t number);
   void on_image();
 
@@ -89,6 +90,7 @@ class BrokerProcess final : public io::Loop {
   bool stopping_ = false;
   MonotonicTime alarm_ = MonotonicTime::never();
   MonotonicTime paused_until_;
+  MonotonicTime flushes_hang_until_;
   MonotonicTime stalled_until_;
   std::optional<StoreConnection> store_;
   std::unique_ptr<node::ActiveController> controller_;

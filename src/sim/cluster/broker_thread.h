@@ -15,7 +15,7 @@ class BrokerProcess::Thread final : public io::Workers {
  public:
   Thread(BrokerProcess& process, std::string_view name) : process_(process), name_(name) {}
 
-  void run(std::function<void()> task) override {
+  void run(Task task) override {
     tasks_.push_back(std::move(task));
     if (!std::exchange(busy_, true)) schedule_next();
   }
@@ -42,7 +42,10 @@ class BrokerProcess::Thread final : public io::Workers {
     if (process_.paused_until_ > environment.schedule.now()) return schedule_next();
     // Its first file operation would wait for the deferred changes, unless they have failed.
     const bool awaits_changes = process_.is_behind() && process_.disk_.late_writers > 0;
-    if (awaits_changes || process_.threads_hang_until > environment.schedule.now()) {
+    const bool flushes = name_.starts_with("flush") || name_.starts_with("background");
+    const MonotonicTime hangs_until =
+        std::max(process_.threads_hang_until, flushes ? process_.flushes_hang_until_ : MonotonicTime{});
+    if (awaits_changes || hangs_until > environment.schedule.now()) {
       delay = std::chrono::milliseconds(20);
       process_.stalled_until_ = std::max(process_.stalled_until_, environment.schedule.now() + delay);
       return schedule_next();
@@ -75,7 +78,7 @@ class BrokerProcess::Thread final : public io::Workers {
 
   BrokerProcess& process_;
   std::string_view name_;
-  std::deque<std::function<void()>> tasks_;
+  std::deque<Task> tasks_;
   std::deque<std::pair<MonotonicTime, uint64_t>> failed_tasks_;  // with the number of Produce requests until then
   bool busy_ = false;
 };

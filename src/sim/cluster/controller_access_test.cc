@@ -33,7 +33,7 @@ class ControllerAccess : public testing::Test, public io::Loop {
         ->node();
   }
 
-  void post(std::function<void()> task) override { environment.schedule.after({}, std::move(task)); }
+  void post(Task task) override { environment.schedule.after({}, std::move(task)); }
   void wake_at(MonotonicTime due) override {
     if (due == MonotonicTime::never()) return;
     environment.schedule.after(due - environment.schedule.now(),

@@ -27,7 +27,7 @@ struct DurableLog {
 
 class IdleWorkers final : public io::Workers {
  public:
-  void run(std::function<void()> /*task*/) override {}
+  void run(Task /*task*/) override {}
 };
 
 std::optional<DurableLog> find_durable_log(Environment& environment, Cluster& cluster, BrokerMachine& broker,
@@ -111,10 +111,9 @@ Result<void> check_replay_after_other_program(io::FileSystem& files, BrokerMachi
 }
 
 // Looks for truncated records in the journal's files, once the live journal has written its whole queue.
-Result<void> check_cuts(io::FileSystem& files, BrokerMachine& broker, const DurableLog& durable, const log::Log& log) {
+Result<void> check_cuts(const CopiedDirectory& directory, BrokerMachine& broker, const DurableLog& durable,
+                        const log::Log& log) {
   const log::Journal* live = broker.process().broker().partitions().logs().journals().of(durable.directory);
-  CopiedDirectory directory(files, broker.node().clock(), durable);
-  TRY_VOID(directory.read());
   if (live == nullptr || live->usage().end != directory.journal().usage().end) return {};
   return directory.journal().read_entries(durable.id, [&](const log::JournalEntry& entry) -> Result<void> {
     const int32_t epoch = record::BatchView(entry.batches).leader_epoch();
@@ -180,13 +179,31 @@ void check_as_if_power_failed(Environment& environment, Cluster& cluster, Broker
   // A new folder, or the rename at the end of a move, is not on disk yet.
   if (!files->exists(log.folder().directory())) return;
   const auto check = [&]() -> Result<void> {
-    if (has_room_for_cuts(environment.plan)) TRY_VOID(check_cuts(*files, broker, *durable, log));
-    TRY_VOID(replay(*files, broker.node().clock(), *durable));
+    CopiedDirectory directory(*files, broker.node().clock(), *durable);
+    TRY_VOID(directory.read());
+    if (has_room_for_cuts(environment.plan)) TRY_VOID(check_cuts(directory, broker, *durable, log));
+    TRY_VOID(directory.open_log(true));
     check_batches(environment, *files, broker.id(), *durable, INT64_MAX, "durable end");
     return durable->is_only_replica ? Result<void>{} : check_replay_after_other_program(*copy(), broker, *durable);
   };
   if (const auto checked = check(); !checked)
     environment.report.violate("durability", "broker {}: {}", broker.id(), checked.error().message);
+}
+
+void check_copy_of_move(Environment& environment, Cluster& cluster, BrokerMachine& broker, const std::string& folder) {
+  for (const TopicPartition& name : cluster.partitions()) {
+    if (name.text() != io::base_name(folder)) continue;
+    auto durable = find_durable_log(environment, cluster, broker, name);
+    if (!durable || durable->directory != io::parent(folder)) return;
+    if (!broker.replica(durable->id.topic, durable->id.index)->is_synced()) return;
+    for (const std::string& directory : broker.directories()) {
+      const std::string copy = io::join(directory, name.text());
+      const auto files = copy != folder ? broker.disk().memory().copy_synced(io::base_name(directory)) : nullptr;
+      if (!files || !files->exists(copy)) continue;
+      durable->directory = directory;
+      check_batches(environment, *files, broker.id(), *durable, INT64_MAX, "end of a move");
+    }
+  }
 }
 
 }  // namespace castellan::sim::cluster

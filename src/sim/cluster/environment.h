@@ -51,6 +51,8 @@ class Environment {
   std::map<int, std::string> log_lines;  // by broker
   // The controllers have lost metadata, so a node may exit because its log contradicts the leader's.
   bool has_two_histories = false;
+  // A broker is about to rename a file or a folder of its log directories. Its code is on the stack.
+  std::function<void(int broker, const std::string& from, const std::string& to)> before_rename;
 
  private:
   bool run_one(MonotonicTime until);

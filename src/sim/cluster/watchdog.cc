@@ -20,6 +20,14 @@ constexpr std::chrono::seconds produce_time_max{5};
 void Watchdog::start() {
   check();
   check_wake_ups();
+  if (!checks_durability()) return;
+  environment_.before_rename = [this](int broker, const std::string& from, const std::string& to) {
+    if (to.ends_with("-delete")) check_copy_of_move(environment_, cluster_, cluster_.broker(broker), from);
+  };
+}
+
+bool Watchdog::checks_durability() const {
+  return environment_.plan.syncs && !environment_.plan.damages_records() && !environment_.plan.tiered;
 }
 
 // More often than the rest, because the partition's next change hides a lost wake-up.
@@ -37,7 +45,7 @@ void Watchdog::check_wake_ups() {
 // A truncation and a move put records at risk for some milliseconds, in which the storm seldom cuts the power.
 void Watchdog::check_changed_logs(BrokerMachine& broker) {
   constexpr int checks_after_change = 5;
-  if (!environment_.plan.syncs || environment_.plan.damages_records() || environment_.plan.tiered) return;
+  if (!checks_durability()) return;
   for (const TopicPartition& name : cluster_.partitions()) {
     const log::Log* log = cluster_.log_of(broker.id(), name);
     if (log == nullptr) continue;

@@ -15,6 +15,8 @@ class Watchdog {
   Watchdog(Environment& environment, Cluster& cluster, const Storm& storm)
       : environment_(environment), cluster_(cluster), storm_(storm) {}
 
+  ~Watchdog() { environment_.before_rename = nullptr; }
+
   // Checks now, and from now on.
   void start();
 
@@ -35,6 +37,7 @@ class Watchdog {
   void check();
   void check_wake_ups();
   void check_changed_logs(BrokerMachine& broker);
+  bool checks_durability() const;
   void check_responses(BrokerMachine& broker);
   void check_waiting_fetches(BrokerMachine& broker);
   void check_idle_partitions(BrokerMachine& broker);

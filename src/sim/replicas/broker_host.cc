@@ -70,7 +70,7 @@ config::ServerConfigPtr parsed(int id, const std::string& properties) {
 class BrokerHost::Helpers final : public io::Workers {
  public:
   explicit Helpers(Schedule::Lane& lane) : lane_(lane) {}
-  void run(std::function<void()> task) override { lane_.post(std::move(task)); }
+  void run(Task task) override { lane_.post(std::move(task)); }
 
  private:
   Schedule::Lane& lane_;
@@ -151,7 +151,7 @@ void BrokerHost::follow_metadata() {
                              });
 }
 
-void BrokerHost::post(std::function<void()> task) {
+void BrokerHost::post(Task task) {
   if (reactor_count_ == 1) return loop_->post(std::move(task));
   loop_->post([this, task = std::move(task)] {
     task();

@@ -62,8 +62,8 @@ class BrokerHost final : public Host, private io::Loop, private io::ControllerCh
   };
 
   // io::Loop
-  void post(std::function<void()> task) override;
-  void after_handler(std::function<void()> task) override { reactors_->after_handler(std::move(task)); }
+  void post(Task task) override;
+  void after_handler(Task task) override { reactors_->after_handler(std::move(task)); }
   void wake_at(MonotonicTime due) override;
   // io::ControllerChannel
   void call(io::ControllerRequest request, io::ControllerChannel::Callback done) override;

@@ -29,7 +29,7 @@ class Completions {
   void stop() { gate_->is_stopped = true; }
   bool is_stopped() const { return gate_->is_stopped; }
 
-  void post(std::function<void()> handler) const { pass(gate_, std::move(handler)); }
+  void post(Task handler) const { pass(gate_, std::move(handler)); }
 
   // Returns a callback for the loop's thread, which calls `handler` at once.
   template <class Handler>
@@ -49,8 +49,8 @@ class Completions {
   // `work` must own what it uses. `handler` gets its result.
   template <class Work, class Handler>
   void on_worker(Work work, Handler handler) const {
-    workers_.run([gate = gate_, work = std::make_shared<Work>(std::move(work)), handler = std::move(handler)] {
-      if (!gate->is_stopped) deliver(gate, handler, (*work)());
+    workers_.run([gate = gate_, work = std::move(work), handler = std::move(handler)] mutable {
+      if (!gate->is_stopped) deliver(gate, std::move(handler), work());
     });
   }
 
@@ -61,17 +61,17 @@ class Completions {
     std::atomic<bool> is_stopped = false;
   };
 
-  static void pass(const std::shared_ptr<Gate>& gate, std::function<void()> handler) {
+  template <class Handler>
+  static void pass(const std::shared_ptr<Gate>& gate, Handler handler) {
     if (gate->is_stopped) return;
-    gate->loop.post([gate, handler = std::move(handler)] {
+    gate->loop.post([gate, handler = std::move(handler)] mutable {
       if (!gate->is_stopped) handler();
     });
   }
 
-  // The result is shared, because a queue may copy its tasks.
   template <class Handler, class T>
-  static void deliver(const std::shared_ptr<Gate>& gate, const Handler& handler, T result) {
-    pass(gate, [handler, held = std::make_shared<T>(std::move(result))] { handler(std::move(*held)); });
+  static void deliver(const std::shared_ptr<Gate>& gate, Handler handler, T result) {
+    pass(gate, [handler = std::move(handler), result = std::move(result)] mutable { handler(std::move(result)); });
   }
 
   std::shared_ptr<Gate> gate_;

@@ -10,14 +10,14 @@
 namespace castellan::io::completions_test {
 
 struct Queue final : Loop, Workers {
-  void post(std::function<void()> task) override { tasks.push_back(std::move(task)); }
-  void run(std::function<void()> task) override { post(std::move(task)); }
+  void post(Task task) override { tasks.push_back(std::move(task)); }
+  void run(Task task) override { post(std::move(task)); }
   void wake_at(MonotonicTime /*due*/) override {}
   void drain() {
     for (; !tasks.empty(); tasks.pop_front()) tasks.front()();
   }
 
-  std::deque<std::function<void()>> tasks;
+  std::deque<Task> tasks;
 };
 
 TEST(Completions, a_bound_callback_runs_at_once_while_its_owner_exists) {
@@ -43,6 +43,16 @@ TEST(Completions, a_stop_drops_results_that_are_already_posted) {
   completions.stop();
   queue.drain();
   EXPECT_EQ(sum, 1);
+}
+
+TEST(Completions, work_and_its_result_need_not_be_copyable) {
+  Queue queue;
+  const Completions completions(queue, queue);
+  int got = 0;
+  completions.on_worker([value = std::make_unique<int>(7)] mutable { return std::move(value); },
+                        [&got, one = std::make_unique<int>(1)](std::unique_ptr<int> value) { got = *value + *one; });
+  queue.drain();
+  EXPECT_EQ(got, 8);
 }
 
 }  // namespace castellan::io::completions_test

@@ -8,7 +8,7 @@
 
 namespace castellan::io {
 
-void ParallelWorkers::run(std::function<void()> task) {
+void ParallelWorkers::run(Task task) {
   {
     const std::lock_guard lock(mutex_);
     tasks_.push_back(std::move(task));

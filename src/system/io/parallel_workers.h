@@ -23,7 +23,7 @@ class ParallelWorkers final : public Workers {
   explicit ParallelWorkers(Threads threads) : threads_(std::move(threads)) {}
 
   // Tasks start in order, and end in any.
-  void run(std::function<void()> task) override;
+  void run(Task task) override;
   // A running task is not interrupted.
   void set_threads(size_t count);
   // Calls `then` when no task waits or runs: at once, or on the thread of the last one.
@@ -35,7 +35,7 @@ class ParallelWorkers final : public Workers {
 
   Threads threads_;
   std::mutex mutex_;
-  std::deque<std::function<void()>> tasks_;
+  std::deque<Task> tasks_;
   std::vector<bool> busy_;  // by thread
   size_t starting_ = 0;     // busy threads that have not taken their task yet
   size_t limit_ = 1;

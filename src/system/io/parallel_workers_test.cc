@@ -11,13 +11,13 @@ namespace castellan::io {
 namespace parallel_workers_test {
 
 struct Thread : Workers {
-  void run(std::function<void()> task) override { tasks.push_back(std::move(task)); }
+  void run(Task task) override { tasks.push_back(std::move(task)); }
   void step() {
     const auto task = std::move(tasks.front());
     tasks.pop_front();
     task();
   }
-  std::deque<std::function<void()>> tasks;
+  std::deque<Task> tasks;
 };
 
 struct ParallelWorkersTest : testing::Test {

@@ -8,7 +8,7 @@
 
 namespace castellan::io {
 
-void ThreadPool::run(std::function<void()> task) {
+void ThreadPool::run(Task task) {
   const std::lock_guard lock(mutex_);
   if (is_stopped_) return;
   tasks_.push_back(std::move(task));

@@ -14,6 +14,7 @@
 #include <mutex>
 #include <thread>
 #include <vector>
+#include "common/base/task.h"
 
 namespace castellan::io {
 
@@ -27,7 +28,7 @@ class ThreadPool {
   ~ThreadPool() { stop(); }
 
   // Tasks start in order. After `stop`, they are dropped.
-  void run(std::function<void()> task);
+  void run(Task task);
   // It drops the tasks that have not started, and waits for the others. A task must not call it.
   void stop();
 
@@ -39,7 +40,7 @@ class ThreadPool {
   std::once_flag stopped_;
   std::mutex mutex_;
   std::condition_variable has_work_;
-  std::deque<std::function<void()>> tasks_;
+  std::deque<Task> tasks_;
   std::vector<std::thread> threads_;
   size_t running_tasks_ = 0;
   bool is_stopped_ = false;

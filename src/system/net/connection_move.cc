@@ -24,10 +24,10 @@ void Connection::dispatch(std::function<void(Connection&)> task) {
 }
 
 void Connection::send_to_listener_reactor(Request request) {
-  listener_->reactor.post([listener = listener_, request = std::make_shared<Request>(std::move(request))] {
+  listener_->reactor.post([listener = listener_, request = std::move(request)] mutable {
     listener->reactor.turns().run(
-        [&] { listener->sink.on_request(std::move(*request)); },
-        [api = request->start().api] { return fmt::format("a {} request from another reactor", api->name); });
+        [&] { listener->sink.on_request(std::move(request)); },
+        [api = request.start().api] { return fmt::format("a {} request from another reactor", api->name); });
   });
 }
 

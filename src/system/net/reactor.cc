@@ -26,7 +26,7 @@ Inbox::Inbox(asio::io_context& io, Turns& turns) : turns_(turns), wake_(io) {
   wake_.non_blocking(true);
 }
 
-void Inbox::put(std::function<void()> task) {
+void Inbox::put(Task task) {
   {
     const std::lock_guard lock(mutex_);
     if (discards_) return;
@@ -38,7 +38,7 @@ void Inbox::put(std::function<void()> task) {
 }
 
 void Inbox::discard() {
-  std::vector<std::function<void()>> dropped;
+  std::vector<Task> dropped;
   const std::lock_guard lock(mutex_);
   discards_ = true;
   dropped.swap(tasks_);
@@ -83,22 +83,22 @@ void Reactor::discard() {
   core_->io.shutdown();
 }
 
-void Reactor::post(std::function<void()> task) {
+void Reactor::post(Task task) {
   if (in_loop()) asio::post(core_->io, [core = core_.get(), task = std::move(task)] { core->turns.run(task); });
   else core_->inbox.put(std::move(task));
 }
 
-void Reactor::dispatch(std::function<void()> task) {
+void Reactor::dispatch(Task task) {
   if (in_loop()) return task();
   post(std::move(task));
 }
 
-void Reactor::defer(std::function<void()> task) {
+void Reactor::defer(Task task) {
   if (in_loop()) core_->turns.defer(std::move(task));
   else core_->inbox.put(std::move(task));
 }
 
-void Reactor::defer_behind_input(std::function<void()> task) {
+void Reactor::defer_behind_input(Task task) {
   if (in_loop()) core_->turns.defer_behind_input(std::move(task));
   else core_->inbox.put(std::move(task));
 }
@@ -107,7 +107,7 @@ Turns& Reactor::turns() { return core_->turns; }
 
 bool Reactor::in_loop() const { return core_->thread.load(std::memory_order_relaxed) == std::this_thread::get_id(); }
 
-void Reactor::after(Duration time, std::function<void()> task) {
+void Reactor::after(Duration time, Task task) {
   auto timer = std::make_unique<asio::steady_timer>(core_->io, time);
   auto& waits = *timer;
   waits.async_wait([core = core_.get(), timer = std::move(timer), task = std::move(task)](const boost::system::error_code& error) {
@@ -115,7 +115,7 @@ void Reactor::after(Duration time, std::function<void()> task) {
   });
 }
 
-void Reactor::on_alarm(std::function<void()> alarm) { core_->on_alarm = std::move(alarm); }
+void Reactor::on_alarm(Task alarm) { core_->on_alarm = std::move(alarm); }
 
 void Reactor::arm(MonotonicTime deadline) {
   if (deadline >= core_->armed) return;

@@ -20,6 +20,7 @@
 
 #include "common/base/time.h"
 #include "system/net/turns.h"
+#include "common/base/task.h"
 
 namespace castellan::net {
 
@@ -34,21 +35,21 @@ class Reactor {
   void stop();
   // After run() has returned: destroys all tasks and pending handlers, which may own sockets of another reactor.
   void discard();
-  void post(std::function<void()> task);
+  void post(Task task);
   // At once when called on the loop's thread, else like post.
-  void dispatch(std::function<void()> task);
+  void dispatch(Task task);
   bool in_loop() const;
   // After the current handler has returned, normally in the same turn (system/net/turns.h). From another thread like post.
-  void defer(std::function<void()> task);
+  void defer(Task task);
   // The same, after the handlers of the other sockets that the last poll has reported.
-  void defer_behind_input(std::function<void()> task);
+  void defer_behind_input(Task task);
   Turns& turns();
 
   // Runs the task on the loop's thread once that time has passed; never when the loop ends before. On that thread only.
-  void after(Duration time, std::function<void()> task);
+  void after(Duration time, Task task);
 
   // The alarm rings once at the earliest of the deadlines given to arm since it last rang.
-  void on_alarm(std::function<void()> alarm);
+  void on_alarm(Task alarm);
   void arm(MonotonicTime deadline);
 
   // For the files of net/ only.

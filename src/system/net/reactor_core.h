@@ -24,7 +24,7 @@ namespace castellan::net {
 class Inbox {
  public:
   Inbox(boost::asio::io_context& io, Turns& turns);
-  void put(std::function<void()> task);
+  void put(Task task);
   // On the loop's thread, once.
   void watch();
   // Drops what waits, and all that comes later.
@@ -38,8 +38,8 @@ class Inbox {
   uint64_t times_ = 0;
   bool discards_ = false;
   std::mutex mutex_;
-  std::vector<std::function<void()>> tasks_;
-  std::vector<std::function<void()>> running_;
+  std::vector<Task> tasks_;
+  std::vector<Task> running_;
 };
 
 struct Reactor::Core {
@@ -48,11 +48,11 @@ struct Reactor::Core {
     using io_context::shutdown;  // destroys the pending handlers
   };
   Context io{1};
-  Turns turns{[this](Turns::Task task) { boost::asio::post(io, std::move(task)); }};
+  Turns turns{[this](Task task) { boost::asio::post(io, std::move(task)); }};
   Inbox inbox{io, turns};
   boost::asio::steady_timer alarm{io};
   MonotonicTime armed = MonotonicTime::never();
-  std::function<void()> on_alarm;
+  Task on_alarm;
   std::atomic<pid_t> kernel_thread = 0;  // its number in /proc; 0 before it runs
   std::atomic<std::thread::id> thread;  // that runs it; any asks whether it is it
 };

@@ -24,15 +24,13 @@ bool Request::is_with_connection() const { return reactor_ == 0 || connection_->
 void Request::end() {
   CHECK(connection_, "a request got two responses");
   if (is_with_connection()) return std::exchange(connection_, nullptr)->end_request(ticket_, std::move(ending_));
-  // Shared, because a task must be copyable and a response is not.
   struct Ended {
     std::shared_ptr<Connection> connection;  // outlives the claim
     Ending ending;
   };
   Reactor& reactor = connection_->reactor();
-  reactor.post([ticket = ticket_,
-                ended = std::make_shared<Ended>(Ended{std::exchange(connection_, nullptr), std::move(ending_)})] {
-    ended->connection->end_request(ticket, std::move(ended->ending));
+  reactor.post([ticket = ticket_, ended = Ended{std::exchange(connection_, nullptr), std::move(ending_)}] mutable {
+    ended.connection->end_request(ticket, std::move(ended.ending));
   });
 }
 

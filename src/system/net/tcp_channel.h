@@ -27,6 +27,7 @@
 #include "system/io/channel.h"
 #include "system/net/reactor.h"
 #include "system/io/transport.h"
+#include "common/base/task.h"
 
 namespace castellan::net {
 
@@ -35,7 +36,7 @@ class HandshakePool;
 struct TcpChannelOptions {
   std::string client_id;
   // Runs the callbacks where the channel's user wants them.
-  std::function<void(std::function<void()>)> post;
+  std::function<void(Task)> post;
   size_t connections_max = 8;  // to one endpoint
   io::ClientTransportFactory make_transport;  // none: plaintext
   HandshakePool* handshake_pool = nullptr;               // for the steps of its handshake that take time; none: the reactor

@@ -124,6 +124,7 @@ class Link : public std::enable_shared_from_this<Link> {
   void read();
   void take();
   void on_read(size_t bytes);
+  void on_response();
   void on_end(const std::string& why);
   std::string name() const { return address_text(peer_.endpoint.host, peer_.endpoint.port); }
 
@@ -149,7 +150,9 @@ class Link : public std::enable_shared_from_this<Link> {
   size_t written_ = 0;
   bool writing_ = false;
   bool overdue_ = false;  // the time is over, but something has come
-  Buffer in_;
+  Buffer in_;   // the beginning of a response, or a small one
+  Bytes body_;  // The rest of a large response is read into it.
+  size_t body_missing_ = 0;
 };
 
 }  // namespace castellan::net

@@ -22,9 +22,15 @@ namespace {
 // Above anything that a node sends: a snapshot's piece or a fetch is a few MiB at most.
 constexpr uint32_t response_bytes_max = 256 << 20;
 constexpr uint32_t tls_alert = 0x1503;
-constexpr size_t kept_bytes_max = 64 << 10;
+constexpr size_t small_response_bytes = 64 << 10;
 constexpr Duration look_up_patience = std::chrono::seconds(1);
 constexpr Duration overdue_patience = std::chrono::milliseconds(100);
+
+// Returns the size of a small response. Of a large one, it returns enough for the header.
+size_t bytes_to_buffer(const Buffer& received) {
+  const size_t whole = frame_length_bytes + load_big_endian<uint32_t>(received.data());
+  return whole <= small_response_bytes ? whole : first_read_bytes;
+}
 
 std::vector<std::string> addresses_in_turn(const Peer& peer) {
   std::vector<std::string> addresses = peer.addresses;
@@ -222,8 +228,8 @@ void Link::read() {
 }
 
 void Link::take() {
-  make_room_for_frame(in_);
-  const auto step = transport_->read(in_.room());
+  if (body_missing_ == 0) in_.reserve(in_.size() < frame_length_bytes ? first_read_bytes : bytes_to_buffer(in_));
+  const auto step = transport_->read(body_missing_ > 0 ? std::span(body_).last(body_missing_) : in_.room());
   if (step.outcome == io::Transport::Outcome::moved) return on_read(step.bytes);
   if (step.outcome == io::Transport::Outcome::ended) return on_end("it was closed");
   if (step.outcome != io::Transport::Outcome::failed) return wait(step.outcome, &Link::take);
@@ -232,6 +238,10 @@ void Link::take() {
 }
 
 void Link::on_read(size_t bytes) {
+  if (body_missing_ > 0) {
+    body_missing_ -= bytes;
+    return body_missing_ > 0 ? read() : on_response();
+  }
   in_.set_size(in_.size() + bytes);
   const auto strange = [&](std::string_view what) { end({ErrorCode::NETWORK_EXCEPTION, fmt::format("{} sent {}", name(), what)}); };
   if (state_ != State::busy || writing_) return strange("an answer to nothing");
@@ -239,20 +249,25 @@ void Link::on_read(size_t bytes) {
   const auto length = load_big_endian<uint32_t>(in_.data());
   if (length >> 16 == tls_alert) warn("it speaks TLS, and listener.security.protocol.map here says that its listener does not");
   if (length > response_bytes_max) return strange(fmt::format("a response of {} bytes", length));
-  if (in_.size() < frame_length_bytes + length) return read();
-  wire::Reader reader(BytesView(in_.data(), frame_length_bytes + length).subspan(frame_length_bytes));
+  if (in_.size() < bytes_to_buffer(in_)) return read();
+  wire::Reader reader(BytesView(in_.data(), in_.size()).subspan(frame_length_bytes));
   const auto correlation_id = wire::read_response_header(*call_->api, call_->version, reader);
   if (!correlation_id || *correlation_id != call_->correlation_id || in_.size() > frame_length_bytes + length) return strange("what is not the answer");
-  Bytes body(reader.rest().begin(), reader.rest().end());
+  body_missing_ = frame_length_bytes + length - in_.size();
+  body_.reserve(reader.rest().size() + body_missing_);
+  body_.assign(reader.rest().begin(), reader.rest().end());
+  body_.resize(body_.size() + body_missing_);
+  in_.set_size(0);
+  return body_missing_ > 0 ? read() : on_response();
+}
+
+void Link::on_response() {
   has_responded_ = true;
   served_ |= call_->api->key != wire::ApiKey::API_VERSIONS;
   if (served_) peer_.rebuffs = 0;
-  // Large answers are rare: their memory is not kept.
-  if (in_.capacity() > kept_bytes_max) in_ = Buffer();
-  in_.set_size(0);
   due_ = Clock::time_point::max();
   state_ = State::idle;
-  channel_->finish(std::move(call_), std::move(body));
+  channel_->finish(std::move(call_), std::exchange(body_, {}));
   if (!leads_to_known_address()) return end_moved();
   read();
   channel_->pump(peer_);

@@ -89,6 +89,15 @@ class TcpChannelTest : public testing::Test {
   std::thread thread_;
 };
 
+TEST_F(TcpChannelTest, small_and_large_responses_arrive_whole_on_one_connection) {
+  for (const size_t size : {3'000'000U, 0U, 65'528U, 65'529U, 4088U, 4089U, 200'000U}) {
+    std::string sent(size, ' ');
+    for (size_t i = 0; i < size; ++i) sent[i] = static_cast<char>(i % 251);
+    in_loop([&] { sink_.handler = [sent](Request request) { Sink::respond(std::move(request), sent); }; });
+    EXPECT_TRUE(text(ask().get()) == sent) << size;
+  }
+}
+
 TEST_F(TcpChannelTest, a_request_is_answered_and_the_connection_is_kept) {
   EXPECT_EQ(text(ask().get()), "yes");
   const auto first = sink_.last.number;

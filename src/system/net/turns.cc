@@ -21,8 +21,8 @@ int64_t whole_milliseconds(Duration time) {
 }
 
 // The type of a lambda starts with the function in which it was written.
-std::string origin_of(const Turns::Task& task) {
-  std::string name = boost::core::demangle(task.target_type().name());
+std::string origin_of(const Task& task) {
+  std::string name = boost::core::demangle(task.type().name());
   for (const std::string_view noise : {"castellan::", "(anonymous namespace)::"}) {
     for (size_t at = name.find(noise); at != std::string::npos; at = name.find(noise, at)) name.erase(at, noise.size());
   }

@@ -22,13 +22,13 @@
 #include <string>
 #include <vector>
 
+#include "common/base/task.h"
 #include "common/base/time.h"
 
 namespace castellan::net {
 
 class Turns {
  public:
-  using Task = std::function<void()>;
   using Clock = std::chrono::steady_clock;
 
   static constexpr Duration slice = std::chrono::milliseconds(2);

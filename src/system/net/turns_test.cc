@@ -35,8 +35,8 @@ class TurnsTest : public testing::Test {
 
   std::shared_ptr<spdlog::logger> logger_ = spdlog::default_logger();
   std::ostringstream log_;
-  std::deque<Turns::Task> posted_;
-  Turns turns_{[this](Turns::Task task) { posted_.push_back(std::move(task)); }, [] { return test_time; }};
+  std::deque<Task> posted_;
+  Turns turns_{[this](Task task) { posted_.push_back(std::move(task)); }, [] { return test_time; }};
 };
 
 TEST_F(TurnsTest, deferred_tasks_run_after_the_outermost_handler_without_a_poll) {

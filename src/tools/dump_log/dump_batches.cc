@@ -96,7 +96,6 @@ class BatchDump {
     const uint64_t end = std::min<uint64_t>(file.size(), static_cast<uint64_t>(std::max(settings_.max_bytes, 0)));
     bool whole = true;
     const bool into_file = output_goes_to_a_file();
-    // Named, because gcc 12 with -fsanitize=vptr reads a wild pointer where a ?: of streams is tested in place.
     const std::ostream& shown = settings_.json ? *settings_.json : out_;
     Progress progress;
     for (uint64_t position = 0;;) {

@@ -12,13 +12,13 @@ namespace write_back_test {
 
 // The loop and the workers in one; the test says when they run.
 struct Tasks final : io::Loop, io::Workers {
-  void post(std::function<void()> task) override { waiting.push_back(std::move(task)); }
-  void run(std::function<void()> task) override { waiting.push_back(std::move(task)); }
+  void post(Task task) override { waiting.push_back(std::move(task)); }
+  void run(Task task) override { waiting.push_back(std::move(task)); }
   void wake_at(MonotonicTime /*due*/) override {}
   void run_all() {
     for (; !waiting.empty(); waiting.pop_front()) waiting.front()();
   }
-  std::deque<std::function<void()>> waiting;
+  std::deque<Task> waiting;
 };
 
 // Keeps nothing, and notes where each piece begins that is sent to the disk.

@@ -18,6 +18,8 @@ namespace {
 constexpr std::chrono::milliseconds max_turn_time{10};
 // All other changes of the metadata wait meanwhile.
 constexpr std::chrono::milliseconds max_purge_wait{300};
+// A start hands so many logs to the workers at a time. Each takes memory while it waits.
+constexpr size_t max_pending_opens = 1000;
 
 }  // namespace
 
@@ -30,7 +32,7 @@ void ImageApplier::apply(const ImagePtr& before, ImagePtr after, std::function<v
 }
 
 void ImageApplier::resume() {
-  if (state_ == State::waiting) run_slice();
+  if (state_ == State::waiting && !must_wait()) run_slice();
 }
 
 void ImageApplier::cancel() {
@@ -54,7 +56,10 @@ bool ImageApplier::must_wait() const {
   if (const auto* purge = std::get_if<PurgeWait>(&wait_))
     return *purge->writes_left > 0 && context_.now().monotonic < purge->deadline;
   if (const auto* worker = std::get_if<WorkerWait>(&wait_)) return worker->reopening->running;
-  return std::holds_alternative<RecoveriesWait>(wait_) && partitions_.reopener().recovery().running() > 0;
+  const size_t opens = partitions_.reopener().recovery().running();
+  if (std::holds_alternative<RecoveriesWait>(wait_)) return opens > 0;
+  // After a wait it goes on with half of them, and not with one at a time.
+  return !partitions_.opener().has_started() && opens >= max_pending_opens / (state_ == State::waiting ? 2 : 1);
 }
 
 void ImageApplier::run_slice() {

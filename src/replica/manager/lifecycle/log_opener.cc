@@ -158,6 +158,8 @@ Result<void> LogOpener::note_loss(Partition& partition, const image::Partition& 
   const auto entry = synced.find(partition.topic_partition());
   const bool lacks_synced =
       partition.log_id().number == 0 && entry != synced.end() && log.log_end_offset() < entry->second;
+  if (lacks_synced && logs_.directories().by_path(partition.directory())->state->clean_shutdown())
+    log_lost_offsets(partition, metadata, log.log_end_offset(), entry->second);
   if (!lacks_synced && log.lost_end() == 0 && !partition.replica().is_incomplete()) return {};
   note_state(metadata, FolderState::records_lost);
   auto recorded = record_loss(context_, partition, log);
@@ -183,23 +185,8 @@ Result<void> LogOpener::open(Partition& partition, FoundReplica found, const ima
   // A running broker does not register again, so a replica that has lost records must resign.
   if (has_started() && is_relied_on(context_.node_id, metadata))
     partition.reopening()->expected_end = options.recovery_point;
-  std::unique_ptr<log::Log> opened;
-  if (options.clean_shutdown && !logs_.journals().has_entries(partition.id())) {
-    TRY(opened,
-        open_folder(*partition.reopening(), context_.files, directory.state->folder_path(partition.topic_partition()),
-                    partitions_.log_config_of(partition), std::move(found.listing)));
-    log_lost_offsets(partition, metadata, opened->log_end_offset(), options.recovery_point);
-    TRY_VOID(note_loss(partition, metadata, *opened));
-    if (!opened->segments().lacks_indexes() && opened->log_end_offset() >= partition.reopening()->expected_end) {
-      serve(partition, std::move(opened), directory);
-      return {};
-    }
-  }
-  if (opened) {
-    partition.reopening()->log = std::move(opened);
-    partition.reopening()->step = [](Reopening& /*reopening*/) { return true; };  // every recovery rebuilds indexes
-  }
-  partition.set_offline(Replica::OpenPostponed{}, "its log is being recovered");
+  partition.reopening()->options.listing = std::move(found.listing);
+  partition.set_offline(Replica::OpenPostponed{}, "its log is being opened");
   partitions_.reopener().recovery().start(partition);
   return {};
 }

@@ -166,16 +166,16 @@ void Flusher::start(Partition& partition, bool in_background) {
   partition.flush_.in_flight = id.number;
   partition.flush_.failed = false;
   const bool new_folder = !partition.flush_.has_folder;
-  auto task = std::make_shared<log::FlushTask>(partition.log()->begin_flush());
-  partition.flush_.progress.on_flush_begun(task->offset());
+  log::FlushTask task = partition.log()->begin_flush();
+  partition.flush_.progress.on_flush_begun(task.offset());
   SyncTimes& times = partitions_.directories().by_path(partition.directory())->sync_times;
   io::Workers& workers =
       context_.workers_for(partition.directory(), in_background ? DiskWork::background_sync : DiskWork::required_sync);
-  workers.run([this, &loop = context_.loop, &files = context_.files, &queues, &times, id, task, new_folder,
-               in_background, folder = partition.log()->folder().directory(),
+  workers.run([this, &loop = context_.loop, &files = context_.files, &queues, &times, id, task = std::move(task),
+               new_folder, in_background, folder = partition.log()->folder().directory(),
                lease = partition.lease_folder()]() mutable {
     const MonotonicTime begun = context_.clock.monotonic();
-    auto result = task->run();
+    auto result = task.run();
     if (result && new_folder) result = log::sync_partition_folder(files, folder);
     if (result && new_folder) result = files.sync_directory(io::parent(folder));
     const Duration took = context_.clock.monotonic() - begun;
@@ -186,7 +186,7 @@ void Flusher::start(Partition& partition, bool in_background) {
       if (!in_background) times.add(context_.clock.monotonic(), took);
       --(in_background ? queues.background_in_flight : queues.required_in_flight);
       start_next_required(queues);  // before this log's next one
-      finish(id, *std::exchange(task, nullptr), result);
+      finish(id, std::exchange(task, {}), result);
       start_next_in_background(queues);
     });
   });

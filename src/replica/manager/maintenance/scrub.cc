@@ -19,6 +19,8 @@ constexpr uint64_t scrub_piece_bytes = 2 << 20;
 // A small segment counts as this much: it costs a seek and a wake-up all the same.
 constexpr uint64_t min_charged_bytes = 256 << 10;
 constexpr std::chrono::seconds pause_between_passes{15};
+// So many partitions without work are passed over in one turn of the loop.
+constexpr size_t max_skipped_partitions = 1000;
 
 // No client has asked for these bytes, and each start finds them again. So a read error does not fail the directory.
 void on_checked(ReplicaManager& partitions, Partition& partition, const log::VerifyTask& task,
@@ -51,7 +53,9 @@ void Scrub::verify(const TopicIdPartition& id) {
 
 void Scrub::verify_next() {
   is_verifying_ = false;
-  for (; is_running_ && !unverified_.empty(); unverified_.erase(unverified_.begin())) {
+  for (size_t skipped = 0; is_running_ && !unverified_.empty(); unverified_.erase(unverified_.begin())) {
+    is_verifying_ = ++skipped > max_skipped_partitions;
+    if (is_verifying_) return context_.loop.post([this] { verify_next(); });
     auto* partition = partitions_.hosted(*unverified_.begin());
     if (!partition || partition->offline()) continue;
     auto task = partition->log()->integrity().begin_verify(verified_piece_bytes);
@@ -63,8 +67,10 @@ void Scrub::verify_next() {
 
 void Scrub::scrub_next() {
   if (!is_running_) return;
+  size_t skipped = 0;
   for (; Partition* next = partitions_.unstalled_from(at_); at_ = {next->id().topic, next->index() + 1}) {
     at_ = next->id();
+    if (++skipped > max_skipped_partitions) return context_.loop.post([this] { scrub_next(); });
     if (next->offline()) continue;
     if (auto task = next->log()->integrity().begin_scrub(scrub_piece_bytes)) return run(*next, std::move(*task));
   }
@@ -73,12 +79,13 @@ void Scrub::scrub_next() {
 }
 
 void Scrub::run(Partition& partition, log::VerifyTask task) {
-  context_.recovery_workers().run([this, &loop = context_.loop, &clock = context_.clock, log = partition.log_id(),
-                                   task = std::make_shared<log::VerifyTask>(std::move(task))] {
-    const MonotonicTime start = clock.monotonic();
-    task->run();
-    loop.post([this, log, task, took = clock.monotonic() - start] { finish(log, *task, took); });
-  });
+  context_.recovery_workers().run(
+      [this, &loop = context_.loop, &clock = context_.clock, log = partition.log_id(), task = std::move(task)] mutable {
+        const MonotonicTime start = clock.monotonic();
+        task.run();
+        loop.post(
+            [this, log, task = std::move(task), took = clock.monotonic() - start] mutable { finish(log, task, took); });
+      });
 }
 
 void Scrub::finish(const LogId& log, log::VerifyTask& task, Duration took) {

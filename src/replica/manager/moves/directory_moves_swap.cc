@@ -24,12 +24,11 @@ void DirectoryMoves::run_flush(Move& move, log::FlushTask task, Continuation don
   io::Workers& workers = context_.workers_for(
       move.directory, move.stage == Move::Stage::renamed ? DiskWork::required_sync : DiskWork::background_sync);
   workers.run([&loop = context_.loop, &files = context_.files, weak = std::weak_ptr(moves_.at(move.id)),
-               task = std::make_shared<log::FlushTask>(std::move(task)), folder = move.log->folder().directory(),
-               done = std::move(done)]() mutable {
-    auto flushed = task->run();
+               task = std::move(task), folder = move.log->folder().directory(), done = std::move(done)]() mutable {
+    auto flushed = task.run();
     if (flushed) flushed = log::sync_partition_folder(files, folder);
     loop.post([weak, task = std::move(task), flushed, done = std::move(done)] {
-      if (const auto same = weak.lock(); same && flushed) same->log->finish_flush(*task);
+      if (const auto same = weak.lock(); same && flushed) same->log->finish_flush(task);
       done(flushed);
     });
   });

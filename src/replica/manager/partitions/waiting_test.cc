@@ -24,13 +24,13 @@ struct Probe : Waiting {
 };
 
 struct WaitingTest : testing::Test, io::Loop {
-  void post(std::function<void()> task) override { tasks.push_back(std::move(task)); }
+  void post(Task task) override { tasks.push_back(std::move(task)); }
   void wake_at(MonotonicTime /*due*/) override {}
   void run() {
     for (; !tasks.empty(); tasks.pop_front()) tasks.front()();
   }
 
-  std::deque<std::function<void()>> tasks;
+  std::deque<Task> tasks;
   Deadlines deadlines;
   WaitingList a, b;
   std::shared_ptr<Probe> probe = std::make_shared<Probe>(*this);

@@ -31,7 +31,8 @@ OpenedLog attempt_to_open(Reopening& reopening, io::FileSystem& files, const std
 }  // namespace
 
 OpenedLog open_folder(Reopening& reopening, io::FileSystem& files, const std::string& folder,
-                      const log::LogConfig& config, std::vector<io::DirectoryEntry> listing) {
+                      const log::LogConfig& config) {
+  auto listing = std::exchange(reopening.options.listing, {});
   // Log::open would make an empty one.
   if (listing.empty() && !files.is_directory(folder)) return unexpected(io::storage_error("open", folder, ENOENT));
   log::OpenOptions options = reopening.options;
@@ -77,7 +78,10 @@ void LogRecovery::start(Partition& partition) {
   const std::shared_ptr<Reopening> reopening = partition.reopening();
   if (stopped_) return;
   if (const auto look_again = std::exchange(reopening->look_again, nullptr)) return look_again(partition);
-  if (partition.is_folder_leased()) return start_in(partition, lease_poll_interval);
+  if (partition.is_folder_leased()) {
+    reopening->options.listing.clear();  // That task may change the folder.
+    return start_in(partition, lease_poll_interval);
+  }
   const auto* directory = partitions_.directories().by_path(partition.directory());
   if (!directory->online()) return;
   reopening->options.now = context_.now().wall;
@@ -93,10 +97,11 @@ void LogRecovery::start(Partition& partition) {
   context_.log_loaders.run([this, &loop = context_.loop, &files = context_.files, id = partition.id(), held = reopening,
                             folder = directory->state->folder_path(partition.topic_partition()),
                             config = partitions_.log_config_of(partition)]() mutable {
-    auto opened = std::make_shared<OpenedLog>(attempt_to_open(*held, files, folder, config));
-    if (*opened) (**opened)->segments().rebuild_missing_indexes(config.index_interval_bytes, held->cancelled);
-    loop.post(
-        [this, id, held = std::move(held), opened = std::move(opened)] { finish(id, *held, std::move(*opened)); });
+    OpenedLog opened = attempt_to_open(*held, files, folder, config);
+    if (opened) (*opened)->segments().rebuild_missing_indexes(config.index_interval_bytes, held->cancelled);
+    loop.post([this, id, held = std::move(held), opened = std::move(opened)] mutable {
+      finish(id, *held, std::move(opened));
+    });
   });
 }
 

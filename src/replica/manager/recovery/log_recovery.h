@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Brings offline logs back. Whatever reads whole segments runs here, on one of several workers, while its partition is
-// offline: the recovery after a crash or after a failed change or sync, a long truncation, the end of a repair. An
-// attempt that fails is repeated with backoff.
+// Opens logs, and brings offline ones back. That runs on one of several workers, while the partition is offline: the
+// open at a start, the recovery after a failed change or sync, a long truncation, the end of a repair. An attempt that
+// fails is repeated with backoff.
 //
 //   recovery.start(partition);
 //   ... later, on the loop: on_opened(partition, log)
@@ -32,7 +32,7 @@ struct Reopening {
   bool old = true;  // the partition was in the metadata before this process started
   Step step;
   std::unique_ptr<log::Log> log;  // as it was; none when it was never open
-  log::OpenOptions options;       // `log` overrides the offsets
+  log::OpenOptions options;       // `log` overrides the offsets. Only the first attempt uses the listing.
 
   int64_t expected_end = 0;  // If the log ends before it, records were lost.
   bool sync_failed = false;  // in an earlier attempt
@@ -41,10 +41,9 @@ struct Reopening {
   std::atomic<bool> cancelled = false;
 };
 
-// Recovers the log from its files, on the worker. A missing folder is an error. `listing` is as in OpenOptions.
+// Recovers the log from its files, on the worker. A missing folder is an error.
 Result<std::unique_ptr<log::Log>> open_folder(Reopening& reopening, io::FileSystem& files, const std::string& folder,
-                                              const log::LogConfig& config,
-                                              std::vector<io::DirectoryEntry> listing = {});
+                                              const log::LogConfig& config);
 
 class LogRecovery {
  public:

@@ -52,7 +52,7 @@ struct PageService::Visit {
         to_brokers(service.reactor_, options(service, service.parts_.towards_brokers)) {}
 
   net::TcpChannelOptions options(PageService& service, io::ClientTransportFactory transport) const {
-    const auto post = [&reactor = service.reactor_, visit = std::weak_ptr(lasts)](std::function<void()> work) {
+    const auto post = [&reactor = service.reactor_, visit = std::weak_ptr(lasts)](Task work) {
       reactor.post([visit, work = std::move(work)] {
         if (!visit.expired()) work();
       });

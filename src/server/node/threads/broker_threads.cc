@@ -21,18 +21,18 @@ class BrokerThreads::OtherReactor final : public io::Loop, public io::Channel {
  public:
   void attach(net::Reactor& reactor, net::TcpChannelOptions options) {
     reactor_ = &reactor;
-    options.post = [&reactor](const std::function<void()>& work) {
+    options.post = [&reactor](const Task& work) {
       reactor.turns().run(work, [] { return "a response of another broker"; });
     };
     channel_ = std::make_unique<net::TcpChannel>(reactor, std::move(options));
   }
   void close() { channel_->close(); }
 
-  void post(std::function<void()> task) override { reactor_->post(std::move(task)); }
-  void defer(std::function<void()> task) override { reactor_->defer(std::move(task)); }
-  void defer_behind_input(std::function<void()> task) override { reactor_->defer_behind_input(std::move(task)); }
-  void after_handler(std::function<void()> task) override { reactor_->turns().after_handler(std::move(task)); }
-  void run_timed(const std::function<void()>& task) override { reactor_->turns().run(task); }
+  void post(Task task) override { reactor_->post(std::move(task)); }
+  void defer(Task task) override { reactor_->defer(std::move(task)); }
+  void defer_behind_input(Task task) override { reactor_->defer_behind_input(std::move(task)); }
+  void after_handler(Task task) override { reactor_->turns().after_handler(std::move(task)); }
+  void run_timed(const Task& task) override { reactor_->turns().run(task); }
   void wake_at(MonotonicTime due) override { reactor_->arm(due); }
   void send(const io::Endpoint& to, int16_t api_key, int16_t api_version, Bytes body, Duration timeout,
             Callback done) override {

@@ -11,7 +11,7 @@ void ReactorExecutor::drive(quorum::Loop* loop) {
   reactor_.on_alarm([this] { reactor_.post([this] { settle(); }); });
 }
 
-void ReactorExecutor::post(std::function<void()> work) {
+void ReactorExecutor::post(Task work) {
   reactor_.post([this, work = std::move(work)] {
     work();
     settle();

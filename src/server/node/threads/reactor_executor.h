@@ -24,7 +24,7 @@ class ReactorExecutor final : public quorum::Executor {
   ReactorExecutor(net::Reactor& reactor, const io::Clock& clock) : reactor_(reactor), clock_(clock) {}
 
   void drive(quorum::Loop* loop);
-  void post(std::function<void()> work) override;
+  void post(Task work) override;
 
  private:
   // Wakes the loop when its time has come, and sees to it that it will be woken.

@@ -24,7 +24,7 @@ class WorkerThread : public io::Workers {
   void stop();
 
   // io::Workers
-  void run(std::function<void()> task) override { mailbox_.post(std::move(task)); }
+  void run(Task task) override { mailbox_.post(std::move(task)); }
 
  private:
   std::string name_;
