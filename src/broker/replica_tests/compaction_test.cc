@@ -81,6 +81,27 @@ TEST(Compaction, keeps_the_last_of_each_key_and_remembers_how_far_it_came) {
   EXPECT_TRUE(test.files->exists("/data/cleaner-offset-checkpoint"));
 }
 
+TEST(Compaction, swaps_the_segments_on_both_sides_of_one_that_stays_also_after_a_failed_sync) {
+  for (const bool sync_fails : {false, true}) {
+    TestBroker test;
+    test.start();
+    test.create_topic("t", 1, {{"cleanup.policy", "compact"}, {"segment.bytes", "1048576"}, {"min.cleanable.dirty.ratio", "0"}});
+    for (const char* key : {"a", "b", "c", "a", "c", "d"}) produce(test, key, std::string(600'000, 'x'));  // one for each segment
+    using Operation = io::MemoryFileSystem::Operation;
+    bool has_swapped = false, must_fail = sync_fails;
+    test.files->fail_when([&](Operation operation, const std::string& path) {
+      has_swapped |= operation == Operation::rename && path.ends_with(".log.cleaned");
+      const bool fails = has_swapped && operation == Operation::sync_directory && path == "/data/t-0" && std::exchange(must_fail, false);
+      return fails ? std::optional(EMFILE) : std::nullopt;
+    });
+    for (int round = 0; round < 4; ++round) test.pass(std::chrono::seconds(16));
+    test.files->fail_when(nullptr);
+    EXPECT_FALSE(must_fail);
+    EXPECT_EQ(keys_in(test), (std::map<std::string, int>{{"a", 1}, {"b", 1}, {"c", 1}, {"d", 1}}));
+    for (const auto& entry : test.files->list("/data/t-0").value()) EXPECT_FALSE(entry.name.ends_with(".cleaned")) << entry.name;
+  }
+}
+
 // A segment that a power loss brings back below the checkpoint would never be compacted again.
 TEST(Compaction, remembers_how_far_it_came_only_when_the_old_segments_are_gone_for_good) {
   TestBroker test;

@@ -55,10 +55,13 @@ Result<bool> CleanTask::Transactions::discards(const record::BatchView& batch, s
 // --- on any thread
 
 void CleanTask::discard() {
-  if (std::exchange(finished_, true)) return;
-  for (const Group& group : groups_)
-    for (const auto& cleaned : group.cleaned)
+  for (Group& group : groups_)
+    for (const auto& cleaned : std::exchange(group.cleaned, {}))
       for (const std::string& path : cleaned->existing_paths()) (void)files_->remove(path);  // a leftover is removed at the next start
+}
+
+bool CleanTask::has_new_segments() const {
+  return std::ranges::any_of(groups_, [](const Group& group) { return !group.cleaned.empty(); });
 }
 
 Result<void> CleanTask::between_batches() const {
@@ -89,6 +92,8 @@ class CleanTask::SourceReader {
     converted_ = std::move(*converted);
     return record::BatchView(converted_);
   }
+  // Returns whether the source has this batch of next() in another format.
+  bool is_converted(const record::BatchView& batch) const { return batch.bytes().data() == converted_.data(); }
 
  private:
   const Source& source_;
@@ -183,9 +188,31 @@ Result<void> CleanTask::close_segment(Segment& segment, std::vector<AbortedTrans
   return files_->set_modified_ms(segment.path(), modified_ms);
 }
 
+Result<void> CleanTask::append(Segment& segment, const record::BatchView& batch) {
+  const BatchPlace place{0, static_cast<uint32_t>(batch.size()), batch.base_offset(), batch.last_offset(), batch.max_timestamp()};
+  stats_.bytes_written += batch.size();
+  return segment.append(batch.bytes(), {&place, 1}, config_.index_interval_bytes);
+}
+
+// Creates the group's first new segment, with a copy of the first `unchanged_bytes` of its first source.
+Result<void> CleanTask::begin_writing(Group& group, uint64_t unchanged_bytes) {
+  const Source& source = group.sources.front();
+  TRY(const auto segment, new_segment(source.base_offset));
+  group.cleaned.push_back(segment);
+  for (SourceReader batches(source); segment->size() < unchanged_bytes;) {
+    TRY_VOID(between_batches());
+    TRY(const auto batch, batches.next());
+    if (!batch) return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{} changed while it was compacted", source.path);
+    TRY_VOID(append(*segment, *batch));
+  }
+  return {};
+}
+
+// Writes nothing before the first batch that changes, unless segments are merged or split.
 Result<void> CleanTask::clean_group(Group& group, const OffsetMap& map, Transactions& transactions) {
-  TRY(auto first, new_segment(group.sources.front().base_offset));
-  group.cleaned.push_back(std::move(first));
+  const Source& first = group.sources.front();
+  if (group.sources.size() > 1 || first.size > static_cast<uint64_t>(config_.segment_bytes)) TRY_VOID(begin_writing(group, 0));
+  uint64_t unchanged_bytes = 0;
   std::vector<AbortedTransaction> aborted;
   for (const Source& source : group.sources) {
     SourceReader batches(source);
@@ -196,7 +223,14 @@ Result<void> CleanTask::clean_group(Group& group, const OffsetMap& map, Transact
       stats_.bytes_read += batch->size();
       const size_t aborted_before = aborted.size();
       TRY(const bool discards, transactions.discards(*batch, &aborted));
-      TRY(const Bytes kept, filter(*batch, map, discards, discards && batch->is_control()));
+      TRY(const auto changed, filter(*batch, map, discards, discards && batch->is_control()));
+      const BytesView kept = changed ? BytesView(*changed) : batch->bytes();
+      stats_.bytes_kept += kept.size();
+      if (group.cleaned.empty() && !changed && !batches.is_converted(*batch)) {
+        unchanged_bytes += kept.size();
+        continue;
+      }
+      if (group.cleaned.empty()) TRY_VOID(begin_writing(group, unchanged_bytes));
       if (kept.empty()) continue;
       Segment* target = group.cleaned.back().get();
       const bool overflows = target->size() > 0 && (target->size() + kept.size() > static_cast<uint64_t>(config_.segment_bytes) ||
@@ -209,18 +243,17 @@ Result<void> CleanTask::clean_group(Group& group, const OffsetMap& map, Transact
         group.cleaned.push_back(std::move(next));
         target = group.cleaned.back().get();
       }
-      const record::BatchView view(kept);
-      const BatchPlace place{0, static_cast<uint32_t>(kept.size()), view.base_offset(), view.last_offset(), view.max_timestamp()};
-      TRY_VOID(target->append(kept, {&place, 1}, config_.index_interval_bytes));
-      stats_.bytes_written += kept.size();
+      TRY_VOID(append(*target, record::BatchView(kept)));
     }
   }
+  if (group.cleaned.empty() && unchanged_bytes == first.size && aborted.size() == first.aborted_count) return {};
+  if (group.cleaned.empty()) TRY_VOID(begin_writing(group, unchanged_bytes));
   return close_segment(*group.cleaned.back(), aborted, group.sources.back().modified_ms);
 }
 
-// What is left of a batch: itself, one with fewer records, an empty one, or nothing. `discard`: its records may go (of a marker: once its
-// horizon has passed).
-Result<Bytes> CleanTask::filter(const record::BatchView& batch, const OffsetMap& map, bool discard, bool marker_of_nothing) {
+// Returns what takes the place of a batch: one with fewer records, an empty one, or no bytes. Returns nothing if the batch stays as it is.
+// `discard`: its records may go (of a marker: once its horizon has passed).
+Result<std::optional<Bytes>> CleanTask::filter(const record::BatchView& batch, const OffsetMap& map, bool discard, bool marker_of_nothing) {
   const auto horizon = batch.delete_horizon();
   const bool horizon_passed = horizon && *horizon <= now_.milliseconds;
   const bool discard_records = discard && (!batch.is_control() || (horizon_passed && !keeps_markers_));
@@ -258,11 +291,13 @@ Result<Bytes> CleanTask::filter(const record::BatchView& batch, const OffsetMap&
     const bool last_of_producer = last != last_records_.end() && (last->second.data_offset ? batch.last_offset() == *last->second.data_offset
                                                                                           : batch.is_control() && batch.producer_epoch() == last->second.epoch);
     // The batch before the high watermark keeps the log's end where it is.
-    if (last_of_producer || batch.next_offset() == high_watermark_) return record::empty_batch(batch);
-    return Bytes{};
+    if (!last_of_producer && batch.next_offset() != high_watermark_) return Bytes{};
+    Bytes empty = record::empty_batch(batch);
+    if (std::ranges::equal(empty, batch.bytes())) return std::nullopt;
+    return empty;
   }
   const bool set_horizon = (tombstones || marker_of_nothing) && !horizon;
-  if (count == kept.size() && !set_horizon) return to_bytes(batch.bytes());
+  if (count == kept.size() && !set_horizon) return std::nullopt;
 
   record::BatchOptions options{.base_offset = batch.base_offset(), .leader_epoch = batch.leader_epoch(), .compression = batch.compression(),
                                .producer_id = batch.producer_id(), .producer_epoch = batch.producer_epoch(), .base_sequence = batch.base_sequence(),

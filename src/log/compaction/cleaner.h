@@ -12,6 +12,8 @@
 //     TRY(auto stats, log.cleaner().finish(*task, now)); // back here, also after a failure; stats.end_offset is the new checkpoint
 //   }
 //
+// A segment that would be written again as it is keeps its files.
+//
 // A truncation, a deletion or a failure in between costs only the work. After a truncation finish_clean says OPERATION_NOT_ATTEMPTED,
 // whatever the task made of the files that changed under it. A crash at any point leaves the old segments or the new ones
 // (log/leftovers.h).
@@ -43,7 +45,7 @@ struct CleanCandidate {
 
 struct CleanStats {
   int64_t end_offset = 0;  // everything below is clean now
-  uint64_t bytes_read = 0, bytes_written = 0;
+  uint64_t bytes_read = 0, bytes_kept = 0, bytes_written = 0;
   uint64_t records_read = 0, records_kept = 0, records_without_key = 0;
   int segments_before = 0, segments_after = 0;
 };
@@ -58,6 +60,8 @@ class CleanTask {
   // Any thread, once. CORRUPT_MESSAGE when a source is damaged: such a log is not compacted. `cancelled` is looked at between batches.
   Result<void> run(OffsetMap& map, const std::atomic<bool>* cancelled = nullptr, Pace pace = {});
   const CleanStats& stats() const { return stats_; }
+  // Returns whether it has new segments that are not swapped in yet.
+  bool has_new_segments() const;
 
  private:
   friend class LogCleaner;
@@ -70,11 +74,12 @@ class CleanTask {
     int64_t end_offset = 0;
     uint64_t size = 0;
     int64_t modified_ms = 0;
+    size_t aborted_count = 0;  // the entries of its transaction index
   };
   class SourceReader;
   struct Group {
     std::vector<Source> sources;
-    std::vector<std::shared_ptr<Segment>> cleaned;
+    std::vector<std::shared_ptr<Segment>> cleaned;  // none: its one source stays
   };
   // Which producer's last batch must stay, even empty.
   struct LastRecord {
@@ -107,7 +112,9 @@ class CleanTask {
   Result<void> clean(OffsetMap& map);
   Result<void> build_map(OffsetMap& map);
   Result<void> clean_group(Group& group, const OffsetMap& map, Transactions& transactions);
-  Result<Bytes> filter(const record::BatchView& batch, const OffsetMap& map, bool discard, bool is_marker);
+  Result<void> begin_writing(Group& group, uint64_t unchanged_bytes);
+  Result<void> append(Segment& segment, const record::BatchView& batch);
+  Result<std::optional<Bytes>> filter(const record::BatchView& batch, const OffsetMap& map, bool discard, bool is_marker);
   Result<std::shared_ptr<Segment>> new_segment(int64_t base_offset);
   Result<void> close_segment(Segment& segment, std::vector<AbortedTransaction>& aborted, int64_t modified_ms);
   Result<void> between_batches() const;
@@ -123,12 +130,11 @@ class CleanTask {
   std::vector<Source> sources_;
   std::vector<AbortedTransaction> aborted_;
   std::map<int64_t, LastRecord> last_records_;
-  std::vector<Group> groups_;
+  std::vector<Group> groups_;  // A swap takes its groups and all earlier ones away.
   const std::atomic<bool>* cancelled_ = nullptr;
   Pace pace_;
   uint64_t mapped_bytes_ = 0;  // read to build the map
   Result<void> outcome_;       // of run
-  bool finished_ = false;      // the files are no longer its own
   CleanStats stats_;
 };
 

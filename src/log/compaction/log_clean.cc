@@ -66,7 +66,8 @@ Result<std::unique_ptr<CleanTask>> LogCleaner::begin(const CleanCandidate& candi
     CHECK(std::next(segment) != log_.segments.end(), "{}: the active segment is not compacted", log_.folder.directory());
     TRY(std::shared_ptr<const io::File> file, segment->second->file());
     TRY(const int64_t modified, log_.folder.files().modified_ms(segment->second->path()));
-    task->sources_.push_back({segment->second, std::move(file), segment->second->path(), segment->first, log_.segments.end_of(segment), segment->second->size(), modified});
+    task->sources_.push_back({segment->second, std::move(file), segment->second->path(), segment->first, log_.segments.end_of(segment), segment->second->size(), modified,
+                              aborted->size()});
   }
   for (const auto& [id, state] : log_.producers.all())
     task->last_records_[id] = {state.batches.empty() ? std::nullopt : std::optional(state.last_offset()), state.epoch};
@@ -74,8 +75,10 @@ Result<std::unique_ptr<CleanTask>> LogCleaner::begin(const CleanCandidate& candi
 }
 
 Result<CleanStats> LogCleaner::finish(CleanTask& task, WallTime now) {
-  TRY_VOID(begin_swap(task));
-  TRY_VOID(finish_swap(log_.folder.files().sync_directory(log_.folder.directory()), now));
+  do {
+    TRY_VOID(begin_swap(task));
+    TRY_VOID(finish_swap(log_.folder.files().sync_directory(log_.folder.directory()), now));
+  } while (task.has_new_segments());
   return task.stats_;
 }
 
@@ -104,15 +107,20 @@ Result<void> LogCleaner::begin_swap(CleanTask& task) {
     }
   }
 
-  task.finished_ = true;
+  // After a crash, Apache Kafka deletes every segment between two .swap files. So a swap ends before a segment that stays.
+  const auto stays = [](const CleanTask::Group& group) { return group.cleaned.empty(); };
+  const auto first = std::ranges::find_if_not(task.groups_, stays);
+  const auto end = std::find_if(first, task.groups_.end(), stays);
   PendingSwap swap;
-  for (const CleanTask::Group& group : task.groups_) {
+  for (const CleanTask::Group& group : std::span(first, end)) {
     for (const CleanTask::Source& source : group.sources) swap.replaced.push_back(source.base_offset);
     swap.cleaned.insert(swap.cleaned.end(), group.cleaned.begin(), group.cleaned.end());
   }
-  task.stats_.segments_before = static_cast<int>(swap.replaced.size());
-  task.stats_.segments_after = static_cast<int>(swap.cleaned.size());
-  if (!swap.replaced.empty() && !planted(Fault::compaction_gap_taken_for_loss)) TRY_VOID(log_.or_fail(log_.manifest.void_below(log_.segments.end_of(log_.segments.find(swap.replaced.back())))));
+  task.groups_.erase(task.groups_.begin(), end);
+  task.stats_.segments_before += static_cast<int>(swap.replaced.size());
+  task.stats_.segments_after += static_cast<int>(swap.cleaned.size());
+  if (!swap.replaced.empty() && !planted(Fault::compaction_gap_taken_for_loss))
+    TRY_VOID(log_.or_fail(log_.manifest.void_between(swap.replaced.front(), log_.segments.end_of(log_.segments.find(swap.replaced.back())))));
   for (auto cleaned = swap.cleaned.rbegin(); cleaned != swap.cleaned.rend(); ++cleaned) TRY_VOID(log_.or_fail((*cleaned)->change_suffix(swap_suffix)));
   swap_ = std::move(swap);
   return {};

@@ -27,7 +27,7 @@ class LogCleaner {
   // afterwards, which stores the new segments in the manifest.
   Result<CleanStats> finish(CleanTask& task, WallTime now);
   // The same in steps, for an owner that syncs on another thread: begin_swap, a sync of the folder, and finish_swap
-  // with the sync's result.
+  // with the sync's result. One swap replaces adjacent segments. The steps repeat while the task has new segments.
   Result<void> begin_swap(CleanTask& task);
   Result<void> finish_swap(const Result<void>& synced, WallTime now);
   // Between those steps a truncation, a repair or a close would have to sync.

@@ -123,7 +123,7 @@ Result<void> Manifest::remove_file() {
   return {};
 }
 
-Result<void> Manifest::void_below(int64_t offset) {
+Result<void> Manifest::void_between(int64_t first_offset, int64_t offset) {
   if (has_file() && *valid_from_ < offset) {
     const auto renamed = folder_.files().rename(path(*valid_from_), path(offset));
     // An operator may have removed all .deleted files.
@@ -131,7 +131,9 @@ Result<void> Manifest::void_below(int64_t offset) {
     else TRY_VOID(io::is_no_space(renamed.error()) || io::is_not_found(renamed.error()) ? remove_file() : renamed);
   }
   if (staged_) staged_->valid_from = std::max(staged_->valid_from, offset);
-  content_.segments.erase(content_.segments.begin(), content_.segments.lower_bound(offset));
+  const auto first = content_.segments.lower_bound(first_offset);
+  if (first != content_.segments.begin()) ++version_;
+  content_.segments.erase(first, content_.segments.lower_bound(offset));
   return {};
 }
 

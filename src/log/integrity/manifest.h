@@ -69,8 +69,10 @@ class Manifest {
 
   // Before a log's first roll. An empty file tells a recovery that no gap is the cleaner's.
   Result<void> create();
-  // Before the segments below `offset` are deleted or replaced. `offset` is a base offset. It needs no space.
-  Result<void> void_below(int64_t offset);
+  // Before the segments below `offset` are deleted. `offset` is a base offset. It needs no space.
+  Result<void> void_below(int64_t offset) { return void_between(INT64_MIN, offset); }
+  // Before the segments in that range are replaced. The file loses the earlier entries too, until the next flush.
+  Result<void> void_between(int64_t first_offset, int64_t offset);
   // The segments from `base_offset` on are no longer sealed. If the file has them, this waits for the disk.
   Result<void> truncate(int64_t base_offset);
   // Before all segments are removed. Unlike truncate(), it does not wait for the disk.

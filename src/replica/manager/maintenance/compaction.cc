@@ -64,6 +64,13 @@ void Compaction::look_later() {
 void Compaction::look() {
   if (const auto timer = std::exchange(next_look_, std::nullopt)) context_.deadlines.cancel(*timer);
   looking_ = true;
+  // A change makes any partition due. Those that are not compacted leave in slices, because there may be very many.
+  partitions_.for_each_due(
+      Periodic::compaction, [](Partition& partition) { return partition.config().compact; },
+      completions_.bind([this] { look_at_compacted_logs(); }));
+}
+
+void Compaction::look_at_compacted_logs() {
   // How old segments are is on disk, and after a start nobody may have read it yet.
   look_up_without_waiting(
       context_,
@@ -212,70 +219,69 @@ void Compaction::clean(Partition& partition, const log::CleanCandidate& candidat
     on_failed(partition, begun.error());
     return context_.loop.post([this, name] { end(name); });
   }
-  std::shared_ptr<log::CleanTask> task = std::move(*begun);
+  Job job{name, partition.log_id(), partition.lease_folder(), std::move(*begun)};
   const size_t memory = dedupe_buffer_bytes(context_) / threads();
   const double load = context_.server().values.real("log.cleaner.io.buffer.load.factor");
   const double rate =
       context_.server().values.real("log.cleaner.io.max.bytes.per.second") / static_cast<double>(threads());
-  const auto swap_or_discard = [this, name, id = partition.log_id()](const std::shared_ptr<log::CleanTask>& cleaned,
-                                                                     const std::shared_ptr<const void>& lease) {
-    if (begin_swap(id, cleaned)) return;
-    // What was not swapped in goes before the next task begins, whose files have the same names.
-    context_.cleaners.run([this, &loop = context_.loop, cleaned, name, lease] {
-      cleaned->discard();
-      loop.post([this, name] { end(name); });
-    });
-  };
-  context_.cleaners.run([&loop = context_.loop, &clock = context_.clock, cancelled, task, memory, load, rate,
-                         lease = partition.lease_folder(), done = completions_.bind(swap_or_discard)]() mutable {
+  context_.cleaners.run([&loop = context_.loop, &clock = context_.clock, cancelled, job = std::move(job), memory, load,
+                         rate, done = completions_.bind([this](const Job& ended) { swap_next(ended); })] mutable {
     log::OffsetMap map(memory, load);
-    std::ignore = task->run(map, cancelled.get(), pace_of(rate, clock, cancelled.get()));  // begin_swap reports errors
-    loop.post([done, task = std::move(task), lease = std::move(lease)] { done(task, lease); });
+    // The swap reports errors.
+    std::ignore = job.task->run(map, cancelled.get(), pace_of(rate, clock, cancelled.get()));
+    loop.post([done, job = std::move(job)] { done(job); });
   });
 }
 
-// False when the task was for nothing.
-bool Compaction::begin_swap(const LogId& log, const std::shared_ptr<log::CleanTask>& task) {
-  auto* partition = partitions_.find_by_log_id(log);
-  if (!partition || partition->replica().is_moving() || partition->repairs().is_running()) return false;
-  if (const auto begun = partition->log()->cleaner().begin_swap(*task); !begun) {
+void Compaction::swap_next(const Job& job) {
+  auto* partition = completions_.is_stopped() ? nullptr : partitions_.find_by_log_id(job.log);
+  if (!partition || partition->replica().is_moving() || partition->repairs().is_running()) return discard(job);
+  if (const auto begun = partition->log()->cleaner().begin_swap(*job.task); !begun) {
     if (begun.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) {
       logging::server.info("{}", begun.error().message);
       cleaned_any_ = true;  // it may be due again at once
     } else {
       on_failed(*partition, begun.error());
     }
-    return false;
+    return discard(job);
   }
-  sync_folder(*partition, [this, stats = task->stats()](Partition& same, const Result<void>& synced) {
-    finish_swap(same, stats, synced);
-  });
-  return true;
+  sync_folder(*partition, job,
+              [this, job](Partition& same, const Result<void>& synced) { finish_swap(same, job, synced); });
 }
 
-// It ends the compaction if the log is gone meanwhile. Otherwise `then` has to.
-void Compaction::sync_folder(Partition& partition, std::function<void(Partition&, const Result<void>&)> then) {
-  context_.cleaners.run([this, &loop = context_.loop, &files = context_.files, log = partition.log_id(),
-                         name = partition.topic_partition(), folder = partition.log()->folder().directory(),
-                         then = std::move(then)] {
-    loop.post([this, log, name, then, synced = files.sync_directory(folder)] {
-      if (auto* same = partitions_.find_by_log_id(log)) then(*same, synced);
-      else end(name);
+// Ends the job. What was not swapped in goes before the next task begins, whose files have the same names.
+void Compaction::discard(const Job& job) {
+  if (completions_.is_stopped()) return;  // The task's destructor removes them, and no other task begins.
+  context_.cleaners.run([this, &loop = context_.loop, job] {
+    job.task->discard();
+    loop.post([this, name = job.name] { end(name); });
+  });
+}
+
+// Ends the job if the log is gone meanwhile. Otherwise `then` has to.
+void Compaction::sync_folder(Partition& partition, const Job& job,
+                             std::function<void(Partition&, const Result<void>&)> then) {
+  context_.cleaners.run([this, &loop = context_.loop, &files = context_.files, job = job,
+                         folder = partition.log()->folder().directory(), then = std::move(then)] mutable {
+    loop.post([this, job = std::move(job), then = std::move(then), synced = files.sync_directory(folder)] {
+      if (auto* same = partitions_.find_by_log_id(job.log)) then(*same, synced);
+      else discard(job);
     });
   });
 }
 
-void Compaction::finish_swap(Partition& partition, const log::CleanStats& stats, const Result<void>& synced) {
+void Compaction::finish_swap(Partition& partition, const Job& job, const Result<void>& synced) {
   if (const auto swapped = partition.log()->cleaner().finish_swap(synced, context_.now().wall); !swapped) {
     on_failed(partition, swapped.error());
-    return end(partition.topic_partition());
+    return discard(job);
   }
   partitions_.collect_removals(partition);
   partitions_.note_damage(partition);
   partitions_.flusher().flush_manifest(partition);
+  if (job.task->has_new_segments()) return swap_next(job);
   // A power loss can bring back a replaced segment. Below the checkpoint it would never be compacted again, and its
   // records would outlive their tombstones.
-  sync_folder(partition, [this, stats](Partition& same, const Result<void>& durable) {
+  sync_folder(partition, job, [this, stats = job.task->stats()](Partition& same, const Result<void>& durable) {
     if (durable) on_swap_durable(same, stats);
     else on_failed(same, durable.error());
     end(same.topic_partition());
@@ -293,7 +299,7 @@ void Compaction::on_swap_durable(Partition& partition, const log::CleanStats& st
   context_.metrics.recopy_percent.set(100.0 * static_cast<double>(stats.bytes_written) /
                                       static_cast<double>(std::max<uint64_t>(stats.bytes_read, 1)));
   logging::server.info("compacted {} up to {}: {} of {} records and {} of {} bytes are left", partition.name(),
-                       stats.end_offset, stats.records_kept, stats.records_read, stats.bytes_written, stats.bytes_read);
+                       stats.end_offset, stats.records_kept, stats.records_read, stats.bytes_kept, stats.bytes_read);
   partitions_.directories().by_path(partition.directory())->state->cleaned[partition.topic_partition()] =
       stats.end_offset;
   partitions_.logs().checkpoints().store(partition.directory(), Checkpoints::cleaned);

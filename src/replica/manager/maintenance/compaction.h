@@ -48,7 +48,16 @@ class Compaction {
   bool has_failed(const TopicIdPartition& id) const { return uncleanable_.contains(id) || failures_.contains(id); }
 
  private:
+  // A task, until its new segments are swapped in or removed.
+  struct Job {
+    log::TopicPartition name;
+    LogId log;
+    std::shared_ptr<const void> lease;  // of the folder. It ends after the task.
+    std::shared_ptr<log::CleanTask> task;
+  };
+
   void look();
+  void look_at_compacted_logs();
   void look_later();
   // Returns nothing if the partition must not be compacted now.
   std::optional<Result<log::CleanCandidate>> candidate(Partition& partition);
@@ -57,9 +66,10 @@ class Compaction {
   void clean_next();
   void end(const log::TopicPartition& name);
   void clean(Partition& partition, const log::CleanCandidate& candidate);
-  bool begin_swap(const LogId& log, const std::shared_ptr<log::CleanTask>& task);
-  void sync_folder(Partition& partition, std::function<void(Partition&, const Result<void>&)> then);
-  void finish_swap(Partition& partition, const log::CleanStats& stats, const Result<void>& synced);
+  void swap_next(const Job& job);
+  void discard(const Job& job);
+  void sync_folder(Partition& partition, const Job& job, std::function<void(Partition&, const Result<void>&)> then);
+  void finish_swap(Partition& partition, const Job& job, const Result<void>& synced);
   void on_swap_durable(Partition& partition, const log::CleanStats& stats);
   void on_failed(Partition& partition, const Error& error);
   bool backs_off(const Partition& partition) const;
