@@ -75,7 +75,7 @@ def transaction(stage: Stage, partitions: int) -> Work:
 
 def filled_topic(stage: Stage, partitions: int) -> str:
     topic = stage.topic(partitions)
-    produce(topic, wire.record_batch([(None, b"v" * 100)], stage.node.producer_id(), 0, 0), partitions)(stage.connection)
+    produce(topic, wire.record_batch([(None, b"v" * 100)], *stage.node.producer_id(), 0), partitions)(stage.connection)
     return topic
 
 

@@ -309,6 +309,8 @@ class Connection:
             records += found
             if found:
                 start = found[-1][0] + 1
+            elif data:  # compaction has removed the last records of the first batch
+                start = struct.unpack_from(">q", data)[0] + struct.unpack_from(">i", data, 23)[0] + 1
             if start >= high_watermark:
                 return records
 

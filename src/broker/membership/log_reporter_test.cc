@@ -115,7 +115,7 @@ TEST(LogReporter, a_log_is_reported_only_when_its_records_are_on_disk) {
   EXPECT_EQ(take_reports(test).at(0).end.offset, 2);
 }
 
-TEST(LogReporter, a_log_whose_recovery_ends_after_the_start_is_reported_then_and_never_as_offline) {
+TEST(LogReporter, a_start_waits_for_a_log_whose_folder_is_in_use_and_never_reports_it_as_offline) {
   TestBroker test;
   TestBroker::must(test.files->make_directories("/data/t-0"));
   // The sync of its missing partition.metadata holds such a lease, which postpones the recovery.
@@ -126,10 +126,13 @@ TEST(LogReporter, a_log_whose_recovery_ends_after_the_start_is_reported_then_and
   };
   test.workers.before = take_lease;
   start_with_leaderless_topic(test, 1);
-  ASSERT_TRUE(lease && test.ready);
+  ASSERT_TRUE(lease);
+  for (int i = 0; i < 3; ++i) test.pass(10ms);
+  EXPECT_FALSE(test.ready) << "a loss in that log would come too late for the registration";
   EXPECT_EQ(take_reports(test), Reports{});
   lease.reset();
   for (int i = 0; i < 3; ++i) test.pass(10ms);
+  EXPECT_TRUE(test.ready);
   EXPECT_EQ(take_reports(test).at(0).condition, wire::LogCondition::replaced) << "the folder has no segment";
 }
 

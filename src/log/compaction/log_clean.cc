@@ -88,12 +88,18 @@ Result<void> LogCleaner::begin_swap(CleanTask& task) {
   TRY_VOID(log_.usable());
   TRY_VOID(finish_pending_swap());
   log_.is_unchanged_since_clean_stop = false;
+  // After a crash, Apache Kafka deletes every segment between two .swap files. So a swap ends before a segment that stays.
+  const auto stays = [](const CleanTask::Group& group) { return group.cleaned.empty(); };
+  const auto first = std::ranges::find_if_not(task.groups_, stays);
+  const auto end = std::find_if(first, task.groups_.end(), stays);
   bool same = task.truncations_ == log_.segments.truncations();
   for (const CleanTask::Group& group : task.groups_) {
     for (const CleanTask::Source& source : group.sources) {
       const auto there = log_.segments.find(source.base_offset);
       same = same && there != log_.segments.end() && there->second == source.segment;
     }
+  }
+  for (const CleanTask::Group& group : std::span(first, end)) {
     // Somebody who needs room may have removed them.
     for (const auto& cleaned : group.cleaned) same = same && (!task.outcome_ || log_.folder.files().exists(cleaned->path()));
   }
@@ -107,10 +113,6 @@ Result<void> LogCleaner::begin_swap(CleanTask& task) {
     }
   }
 
-  // After a crash, Apache Kafka deletes every segment between two .swap files. So a swap ends before a segment that stays.
-  const auto stays = [](const CleanTask::Group& group) { return group.cleaned.empty(); };
-  const auto first = std::ranges::find_if_not(task.groups_, stays);
-  const auto end = std::find_if(first, task.groups_.end(), stays);
   PendingSwap swap;
   for (const CleanTask::Group& group : std::span(first, end)) {
     for (const CleanTask::Source& source : group.sources) swap.replaced.push_back(source.base_offset);

@@ -57,12 +57,24 @@ Partition* LogRecovery::waiting_for(const TopicIdPartition& id, const Reopening&
   return partition && partition->reopening().get() == &reopening ? partition : nullptr;
 }
 
-void LogRecovery::start_in(Partition& partition, Duration delay) {
-  context_.deadlines.add(context_.now().monotonic + delay,
-                         [this, id = partition.id(), weak = std::weak_ptr(partition.reopening())] {
-                           const auto reopening = weak.lock();
-                           if (auto* waiting = reopening ? waiting_for(id, *reopening) : nullptr) start(*waiting);
-                         });
+void LogRecovery::start_in(Partition& partition, Duration delay, Task then) {
+  context_.deadlines.add(
+      context_.now().monotonic + delay,
+      [this, id = partition.id(), weak = std::weak_ptr(partition.reopening()), then = std::move(then)] {
+        const auto reopening = weak.lock();
+        if (auto* waiting = reopening ? waiting_for(id, *reopening) : nullptr) start(*waiting);
+        if (then) then();
+      });
+}
+
+// The wait counts as an attempt. A start must not end before it has seen whether each log has lost records.
+void LogRecovery::await_lease(Partition& partition) {
+  partition.reopening()->options.listing.clear();  // The other task may change the folder.
+  ++running_;
+  start_in(partition, lease_poll_interval, [this] {
+    --running_;
+    on_ended();
+  });
 }
 
 void LogRecovery::retry_later(Partition& partition) {
@@ -78,10 +90,7 @@ void LogRecovery::start(Partition& partition) {
   const std::shared_ptr<Reopening> reopening = partition.reopening();
   if (stopped_) return;
   if (const auto look_again = std::exchange(reopening->look_again, nullptr)) return look_again(partition);
-  if (partition.is_folder_leased()) {
-    reopening->options.listing.clear();  // That task may change the folder.
-    return start_in(partition, lease_poll_interval);
-  }
+  if (partition.is_folder_leased()) return await_lease(partition);
   const auto* directory = partitions_.directories().by_path(partition.directory());
   if (!directory->online()) return;
   reopening->options.now = context_.now().wall;

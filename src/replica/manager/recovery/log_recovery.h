@@ -16,6 +16,7 @@
 #include <functional>
 #include <memory>
 
+#include "common/base/task.h"
 #include "replica/manager/partitions/partition.h"
 
 namespace castellan::store {
@@ -55,6 +56,7 @@ class LogRecovery {
   void retry_later(Partition& partition);
   // Attempts that are running end soon, and no other begins.
   void stop();
+  // Returns the attempts that run, or wait for their folder.
   size_t running() const { return running_; }
 
   // False when the log is refused, and is to be opened again later.
@@ -65,7 +67,8 @@ class LogRecovery {
   std::function<void()> on_ended;
 
  private:
-  void start_in(Partition& partition, Duration delay);
+  void start_in(Partition& partition, Duration delay, Task then = {});
+  void await_lease(Partition& partition);
   // Null when the partition is gone, or waits for something else by now.
   Partition* waiting_for(const TopicIdPartition& id, const Reopening& reopening);
   void finish(const TopicIdPartition& id, Reopening& reopening, Result<std::unique_ptr<log::Log>> opened);
