@@ -22,7 +22,7 @@ namespace planted_faults_test {
 // A run stops at the first find, so that all of them together look at a few thousand seeds. FAULT_SEEDS looks at fewer, or more.
 uint64_t seeds_max() {
   const char* given = std::getenv("FAULT_SEEDS");
-  return given ? std::strtoull(given, nullptr, 10) : 10000;
+  return given ? std::strtoull(given, nullptr, 10) : 50000;
 }
 
 constexpr const char* seeds_path = CASTELLAN_SOURCE_DIR "/src/sim/planted_fault_seeds.txt";
