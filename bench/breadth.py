@@ -25,6 +25,8 @@ from breadth_stage import Stage, Work
 from lib.node import Node
 from warm_up import compilers
 
+Workload = Callable[[Stage, int], Work]
+
 SECONDS = float(os.environ.get("BENCH_SECONDS", "0.5"))
 MAX_GROWTH = 1.5  # Larger inputs miss the CPU's caches.
 SETTINGS = {
@@ -34,7 +36,7 @@ SETTINGS = {
     "log.initial.task.delay.ms": 100,
 }
 # The label, the unit, the smaller size and the work of each workload.
-WORKLOADS: dict[str, tuple[str, str, int, Callable[[Stage, int], Work]]] = {
+WORKLOADS: dict[str, tuple[str, str, int, Workload]] = {
     "compaction": ("Compaction", "records", 30_000, records.compaction),
     "lz4": ("Recompression to lz4", "records", 300, partial(records.recompression, "lz4")),
     "gzip": ("Recompression to gzip", "records", 300, partial(records.recompression, "gzip")),
@@ -70,9 +72,9 @@ def microseconds_per_unit(node: Node, work: Work) -> float:
     return 1e6 * seconds / units
 
 
-def measure(figures: Figures, question: str, running: dict[str, Node], make: Callable[[Stage], Work]) -> None:
+def measure(figures: Figures, question: str, running: dict[str, Node], make: Workload, size: int) -> None:
     with contextlib.ExitStack() as stack:
-        works = {kind: make(Stage(node, stack)) for kind, node in running.items()}
+        works = {kind: make(Stage(node, stack), size) for kind, node in running.items()}
         for kind, node in running.items():
             compilers.warm_up([node], partial(microseconds_per_unit, node, works[kind]))
         for _ in range(rounds(3)):
@@ -92,7 +94,7 @@ def main() -> int:
         for label, unit, small, make in map(WORKLOADS.__getitem__, names):
             questions = {size: f"{label}, for each of {size:,} {unit}" for size in (small, 10 * small)}
             for size, question in questions.items():
-                measure(figures, question, running, lambda stage, make=make, size=size: make(stage, size))
+                measure(figures, question, running, make, size)
             if "castellan" in KINDS:
                 smaller, larger = (figures.median(question, "castellan") for question in questions.values())
                 if larger > MAX_GROWTH * smaller:

@@ -24,7 +24,8 @@ def topic_partitions(stage: Stage, topics: int) -> Work:
 
 def config_descriptions(stage: Stage, topics: int) -> Work:
     resources = [
-        {"ResourceType": TOPIC_RESOURCE, "ResourceName": name, "ConfigurationKeys": None} for name in stage.topics(topics)
+        {"ResourceType": TOPIC_RESOURCE, "ResourceName": name, "ConfigurationKeys": None}
+        for name in stage.topics(topics)
     ]
     request = Request("DescribeConfigs", 4, Resources=resources)
     return Work(lambda: request(stage.connection), topics)
@@ -40,14 +41,16 @@ def acls(stage: Stage, count: int) -> Work:
     """The ACLs are created, described and deleted."""
     common = {"ResourceType": TOPIC_RESOURCE, "Host": "*", "Operation": READ, "PermissionType": ALLOW}
     creations = [common | {"ResourceName": f"topic-{n // 4}", "Principal": f"User:user-{n}"} for n in range(count)]
-    everything = dict.fromkeys(("ResourceTypeFilter", "PatternTypeFilter", "Operation", "PermissionType"), ANY)
-    everything |= dict.fromkeys(("ResourceNameFilter", "PrincipalFilter", "HostFilter"))
+    everything: dict[str, int | None] = dict.fromkeys(("ResourceNameFilter", "PrincipalFilter", "HostFilter"))
+    everything |= dict.fromkeys(("ResourceTypeFilter", "PatternTypeFilter", "Operation", "PermissionType"), ANY)
     create, describe = Request("CreateAcls", 3, Creations=creations), Request("DescribeAcls", 3, **everything)
     delete = Request("DeleteAcls", 3, Filters=[everything])
 
     def run() -> None:
         create(stage.connection)
-        wait_until(lambda: sum(len(one["Acls"]) for one in describe(stage.connection)["Resources"]) == count, 60, "ACLs")
+        wait_until(
+            lambda: sum(len(one["Acls"]) for one in describe(stage.connection)["Resources"]) == count, 60, "ACLs"
+        )
         delete(stage.connection)
 
     return Work(run, count)

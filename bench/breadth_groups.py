@@ -25,7 +25,9 @@ def membership(stage: Stage, members: int, api: str, joining: dict[str, Any]) ->
         for fields in (joining, {}, {}, {}):
             for member, epoch in epochs.items():
                 own = fields | ({"ProcessId": member} if "Topology" in fields else {})
-                epochs[member] = stage.ask(api, 0, GroupId=group, MemberId=member, MemberEpoch=epoch, **own)["MemberEpoch"]
+                epochs[member] = stage.ask(api, 0, GroupId=group, MemberId=member, MemberEpoch=epoch, **own)[
+                    "MemberEpoch"
+                ]
         for member in epochs:
             stage.ask(api, 0, GroupId=group, MemberId=member, MemberEpoch=LEAVE)
 
@@ -35,7 +37,9 @@ def membership(stage: Stage, members: int, api: str, joining: dict[str, Any]) ->
 def streams_group(stage: Stage, members: int) -> Work:
     topology = {"Subtopologies": [{"SubtopologyId": "0", "SourceTopics": [stage.topic(members)]}]}
     tasks: dict[str, Any] = {"ActiveTasks": [], "StandbyTasks": [], "WarmupTasks": []}
-    return membership(stage, members, "StreamsGroupHeartbeat", tasks | {"RebalanceTimeoutMs": 60_000, "Topology": topology})
+    return membership(
+        stage, members, "StreamsGroupHeartbeat", tasks | {"RebalanceTimeoutMs": 60_000, "Topology": topology}
+    )
 
 
 def consumer_group(stage: Stage, members: int) -> Work:

@@ -74,7 +74,9 @@ class Stage:
         """Returns when the last partition has a leader."""
         configs = [{"Name": key.replace("_", "."), "Value": str(value)} for key, value in settings.items()]
         for some in itertools.batched(names, TOPICS_AT_ONCE, strict=False):
-            topics = [{"Name": n, "NumPartitions": partitions, "ReplicationFactor": 1, "Configs": configs} for n in some]
+            topics = [
+                {"Name": n, "NumPartitions": partitions, "ReplicationFactor": 1, "Configs": configs} for n in some
+            ]
             self.ask("CreateTopics", 7, Topics=topics, timeoutMs=120_000)
         last = [{"PartitionIndex": index, "Timestamp": -1} for index in range(partitions)]
         self.ask_until_accepted("ListOffsets", 7, ReplicaId=-1, Topics=[{"Name": names[-1], "Partitions": last}])

@@ -42,7 +42,7 @@ class RecordStream {
     const bool holds_key = record.key_size >= 0 && key_bytes <= key_limit;
     key_.clear();
     TRY_VOID(take(key_bytes, [&](BytesView piece) {
-      if (holds_key) key_.insert(key_.end(), piece.begin(), piece.end());
+      if (holds_key) key_.append_range(piece);
     }));
     if (holds_key) record.key = BytesView(key_);
     TRY(record.value_size, field_size());

@@ -92,8 +92,8 @@ void append_journal_entry(Bytes& to, const JournalEntry& entry) {
   fields.put(entry.end_offset);
   fields.put(entry.preceding_epoch);
   fields.put(static_cast<uint32_t>(entry.batches.size()));
-  to.insert(to.end(), header.begin(), header.end());
-  to.insert(to.end(), entry.batches.begin(), entry.batches.end());
+  to.append_range(header);
+  to.append_range(entry.batches);
 }
 
 std::optional<JournalEntry> decode_journal_entry(BytesView bytes) {

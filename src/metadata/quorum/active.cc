@@ -303,7 +303,7 @@ void MetadataLoop::close_step() {
   step.bytes = batch.size();
   if (proposal_) {
     proposal_->end = step.end;
-    proposal_->batch.insert(proposal_->batch.end(), batch.begin(), batch.end());
+    proposal_->batch.append_range(batch);
   } else {
     proposal_ = {.epoch = leading_->epoch, .base = open_->base, .end = step.end, .batch = std::move(batch), .requests = 0};
   }

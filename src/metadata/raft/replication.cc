@@ -54,7 +54,7 @@ void Core::write_waiting() {
   append.batches.reserve(waiting_bytes_);
   bool voters_changed = false;
   for (Waiting& waiting : waiting_) {
-    append.batches.insert(append.batches.end(), waiting.batch.begin(), waiting.batch.end());
+    append.batches.append_range(waiting.batch);
     log_.append(epoch_, waiting.base, waiting.end);
     if (waiting.control) {
       apply_control(waiting.base, *waiting.control);

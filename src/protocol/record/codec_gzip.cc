@@ -111,7 +111,7 @@ class ZlibCompressor final : public Compressor {
       stream_.avail_out = sizeof buffer;
       const int status = deflate(&stream_, flush);
       CHECK(status == Z_OK || status == Z_STREAM_END || status == Z_BUF_ERROR, "deflate says {}", status);
-      out.insert(out.end(), buffer, stream_.next_out);
+      out.append_range(BytesView(buffer, stream_.next_out));
     } while (stream_.avail_out == 0);
   }
 
@@ -126,7 +126,7 @@ class GzipCompressor final : public Compressor {
   void write(BytesView bytes, Bytes& out) override {
     if (!stream_ && held_.size() + bytes.size() > max_held_bytes) stream_.emplace(level_).write(std::exchange(held_, {}), out);
     if (stream_) stream_->write(bytes, out);
-    else held_.insert(held_.end(), bytes.begin(), bytes.end());
+    else held_.append_range(bytes);
   }
 
   void finish(Bytes& out) override {
@@ -138,7 +138,7 @@ class GzipCompressor final : public Compressor {
     const auto packed = std::make_unique_for_overwrite<uint8_t[]>(room);
     const size_t size = libdeflate_gzip_compress(library.get(), held_.data(), held_.size(), packed.get(), room);
     CHECK(size > 0);
-    out.insert(out.end(), packed.get(), packed.get() + size);
+    out.append_range(BytesView(packed.get(), size));
   }
 
   size_t held_bytes() const override { return held_.size(); }

@@ -55,7 +55,7 @@ class Lz4Compressor final : public Compressor {
     while (!bytes.empty()) {
       const BytesView piece = bytes.first(std::min(bytes.size(), block_bytes - block_.size()));
       bytes = bytes.subspan(piece.size());
-      block_.insert(block_.end(), piece.begin(), piece.end());
+      block_.append_range(piece);
       if (block_.size() == block_bytes) compress_block(out);
     }
   }

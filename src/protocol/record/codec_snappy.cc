@@ -93,7 +93,7 @@ class SnappyCompressor final : public Compressor {
   void write(BytesView bytes, Bytes& out) override {
     while (!bytes.empty()) {
       const size_t count = std::min(bytes.size(), snappy_block_size - pending_.size());
-      pending_.insert(pending_.end(), bytes.begin(), bytes.begin() + static_cast<ptrdiff_t>(count));
+      pending_.append_range(bytes.first(count));
       bytes = bytes.subspan(count);
       if (pending_.size() == snappy_block_size) flush(out);
     }

@@ -72,7 +72,7 @@ class ZstdCompressor final : public Compressor {
       ZSTD_outBuffer output{buffer, sizeof buffer, 0};
       const size_t left = ZSTD_compressStream2(context_.get(), &output, &input, mode);
       CHECK(!ZSTD_isError(left), "{}", ZSTD_getErrorName(left));
-      out.insert(out.end(), buffer, buffer + output.pos);
+      out.append_range(BytesView(buffer, output.pos));
       if (mode == ZSTD_e_end ? left == 0 : input.pos == input.size) return;
     }
   }

@@ -17,7 +17,7 @@ class StreamPrefix {
     put(0, 8);
     put(data.size(), 16);
     put(~data.size(), 16);
-    bytes_.insert(bytes_.end(), data.begin(), data.end());
+    bytes_.append_range(data);
   }
 
   // A dynamic block that leaves `used_bits` of its last byte used. Each optional code length code adds 3 bits.
@@ -94,7 +94,7 @@ std::optional<InflatedBlock> inflate_with_libdeflate(BytesView input, size_t fir
     prefix_size = copy.size() - 1;
     copy.back() |= static_cast<uint8_t>((stream[0] >> used_bits | 1U) << used_bits);  // with the final flag
     stream = stream.subspan(1, std::min(stream.size() - 1, max_copied_bytes));
-    copy.insert(copy.end(), stream.begin(), stream.end());
+    copy.append_range(stream);
     stream = copy;
   }
   const auto inflated = inflate_stream(stream, out);

@@ -26,7 +26,7 @@ class DeflateHistory {
     if (output.size() >= window) bytes_.clear();
     if (bytes_.size() >= 2 * window) bytes_.erase(bytes_.begin(), bytes_.end() - window);
     output = output.last(std::min(output.size(), window));
-    bytes_.insert(bytes_.end(), output.begin(), output.end());
+    bytes_.append_range(output);
   }
   void clear() { bytes_.clear(); }
   std::span<uint8_t> get() { return std::span(bytes_).last(std::min(bytes_.size(), window)); }

@@ -127,7 +127,7 @@ void SegmentEncoder::encode_chunk(BytesView chunk, Bytes& out) {
     ends.push_back((ends.empty() ? 0 : ends.back()) + chunk.size() + manifest_.chunks.overhead);
   }
   if (key_) key_->encrypt(chunk, random_, out);
-  else out.insert(out.end(), chunk.begin(), chunk.end());
+  else out.append_range(chunk);
 }
 
 Result<SegmentEncoder::Rest> SegmentEncoder::finish() {
@@ -139,7 +139,7 @@ Result<SegmentEncoder::Rest> SegmentEncoder::finish() {
     const Bytes& index = indexes[kind];
     const size_t begin = rest.indexes.size();
     if (key_ && !index.empty()) key_->encrypt(index, random_, rest.indexes);
-    else rest.indexes.insert(rest.indexes.end(), index.begin(), index.end());
+    else rest.indexes.append_range(index);
     manifest_.index_sizes[kind] = rest.indexes.size() - begin;
     manifest_.checksums->indexes[kind] = crc32c(index);
   }

@@ -93,7 +93,7 @@ ByteRange StoredSegment::stored_range(ByteRange block) const {
 
 Result<void> StoredSegment::decode_block(ByteRange block, BytesView stored, Bytes& out) const {
   const size_t begin = out.size();
-  if (!manifest_.is_transformed()) out.insert(out.end(), stored.begin(), stored.end());
+  if (!manifest_.is_transformed()) out.append_range(stored);
   out.resize(begin + block.length);
   const std::span<uint8_t> content = std::span(out).subspan(begin);
   Result<void> outcome;
