@@ -45,14 +45,14 @@ class Descriptor {
 // Files have records, SCRAM credentials and passwords, so other users get no access, whatever the umask is.
 constexpr mode_t new_file_mode = 0640;
 
-Result<Descriptor> open_descriptor(const std::string& path, int flags, std::string_view action = "open") {
+Result<Descriptor> open_descriptor(const std::string& path, int flags) {
   // A start would otherwise write the inode of each file that it reads. Only a file's owner may set this flag, and
   // a second attempt to create a file would fail.
   int no_access_time = (flags & O_EXCL) != 0 ? 0 : O_NOATIME;
   int fd;
   do fd = ::open(path.c_str(), flags | O_CLOEXEC | no_access_time, (flags & O_CREAT) != 0 ? new_file_mode : 0);
   while (fd < 0 && (errno == EINTR || (errno == EPERM && std::exchange(no_access_time, 0) != 0)));
-  if (fd < 0) return failed(action, path);
+  if (fd < 0) return failed("open", path);
   return Descriptor(fd);
 }
 
@@ -233,20 +233,18 @@ class PosixFileSystem final : public FileSystem {
   }
 
   Result<std::vector<DirectoryEntry>> list(const std::string& path) const override {
-    TRY(const auto directory, open_descriptor(path, O_RDONLY | O_DIRECTORY, "list"));
+    const std::unique_ptr<DIR, int (*)(DIR*)> directory(::opendir(path.c_str()), &::closedir);
+    if (!directory) return failed("list", path);
     std::vector<DirectoryEntry> entries;
-    alignas(dirent64) char buffer[16 << 10];
-    for (ssize_t size = 0; (size = ::getdents64(directory.get(), buffer, sizeof buffer)) != 0;) {
-      if (size < 0) return failed("list", path);
-      for (const char* at = buffer; at < buffer + size;) {
-        const auto* entry = reinterpret_cast<const dirent64*>(at);
-        at += entry->d_reclen;
-        const std::string name = entry->d_name;
-        if (name == "." || name == "..") continue;
-        const bool certain = entry->d_type != DT_UNKNOWN && entry->d_type != DT_LNK;
-        entries.push_back({name, certain ? entry->d_type == DT_DIR : is_directory(join(path, name))});
-      }
+    errno = 0;
+    while (const dirent* entry = ::readdir(directory.get())) {
+      const std::string name = entry->d_name;
+      if (name == "." || name == "..") continue;
+      const bool certain = entry->d_type != DT_UNKNOWN && entry->d_type != DT_LNK;
+      entries.push_back({name, certain ? entry->d_type == DT_DIR : is_directory(join(path, name))});
+      errno = 0;
     }
+    if (errno != 0) return failed("list", path);
     std::ranges::sort(entries);
     return entries;
   }
