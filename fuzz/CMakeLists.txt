@@ -22,6 +22,8 @@ foreach(FILE ${TARGETS})
     target_link_libraries(${NAME} PRIVATE castellan_sasl)
   elseif(FILE MATCHES "/fuzz/stores/")
     target_link_libraries(${NAME} PRIVATE castellan_stores)
+  elseif(NAME MATCHES "^log_compaction")
+    target_link_libraries(${NAME} PRIVATE castellan_log)
   elseif(NAME STREQUAL "restore_plan_fuzz")
     # The library of the tools needs the whole server, which would double the time of this build.
     set(PARTS tools/restore/plan.cc tools/json.cc tools/exceptions.cc client/error_texts.cc)

@@ -3,6 +3,7 @@
 
 #include "log/integrity/repair_originals.h"
 
+#include "common/base/check.h"
 #include "protocol/record/old_format.h"
 
 namespace castellan::log {

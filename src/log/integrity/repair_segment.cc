@@ -2,6 +2,7 @@
 // Castellan authors
 
 #include "log/integrity/repair_segment.h"
+#include "common/base/check.h"
 
 namespace castellan::log {
 
