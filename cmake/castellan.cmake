@@ -115,6 +115,8 @@ if(CASTELLAN_SANITIZE)
 endif()
 if(NOT CASTELLAN_PLANTED_FAULTS)
   target_compile_definitions(castellan_flags INTERFACE CASTELLAN_WITHOUT_PLANTED_FAULTS)
+  # At -O2, GCC wrongly reports the value of a failed std::expected. The sim preset keeps this warning.
+  target_compile_options(castellan_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 endif()
 if(CASTELLAN_FUZZ)
   target_compile_options(castellan_flags INTERFACE -fsanitize=fuzzer-no-link)
