@@ -116,6 +116,7 @@ Result<void> check_cuts(const CopiedDirectory& directory, BrokerMachine& broker,
   const log::Journal* live = broker.process().broker().partitions().logs().journals().of(durable.directory);
   if (live == nullptr || live->usage().end != directory.journal().usage().end) return {};
   return directory.journal().read_entries(durable.id, [&](const log::JournalEntry& entry) -> Result<void> {
+    if (entry.batches.empty()) return {};  // A cut has taken all of it.
     const int32_t epoch = record::BatchView(entry.batches).leader_epoch();
     const bool is_in_log = entry.first_offset < log.log_end_offset() &&
                            log.leader_epochs().epoch_for_offset(entry.first_offset).value_or(epoch) == epoch;
