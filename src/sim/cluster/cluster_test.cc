@@ -14,6 +14,12 @@
 namespace castellan::sim::cluster {
 namespace cluster_test {
 
+// In the first, a cut empties an entry of the journal. In the second, a follower truncates a log during its start.
+TEST(ClusterRun, seeds_that_have_failed_the_check_of_durability_pass) {
+  for (const uint64_t seed : {50421746U, 50422707U})
+    EXPECT_FALSE(run_seed({.seed = seed, .profile = Profile::cluster}).violation) << seed;
+}
+
 TEST(ClusterRun, a_seed_repeats_line_for_line_and_a_trace_does_not_change_it) {
   for (const auto& [profile, seed] : {std::pair(Profile::cluster, 1U), {Profile::cluster, 2U}, {Profile::tiered, 1U}}) {
     std::array<std::vector<std::string>, 2> lines;

@@ -138,11 +138,13 @@ void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDi
   partitions_.check_claimed(partition);
   CHECK(partition.offline(), "{} has a log already", partition.name());
   place(partition, directory);
+  // A follower may truncate and reopen its log while the start waits for other logs.
+  const bool is_first_open = partition.log_id().number == 0 && !has_started();
   if (partition.set_log(context_.now().monotonic, std::move(log), directory.path).has_recovered) {
     logging::server.info("{} is online again", partition.name());
     context_.metrics.log_recoveries.add();
   }
-  partitions_.flusher().on_opened(partition, directory.state->clean_shutdown() && !has_started());
+  partitions_.flusher().on_opened(partition, directory.state->clean_shutdown() && is_first_open);
   partitions_.collect_removals(partition);
   partitions_.note_damage(partition);
   partitions_.lower_checkpoints(partition);
