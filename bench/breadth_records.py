@@ -64,8 +64,9 @@ def transaction(stage: Stage, partitions: int) -> Work:
 
     def commit() -> None:
         nonlocal producer
-        own = {"ProducerId": producer["ProducerId"], "ProducerEpoch": producer["ProducerEpoch"]}
-        batch = wire.record_batch([(None, b"v" * 100)], *own.values(), 0, transactional=True)
+        producer_id, epoch = producer["ProducerId"], producer["ProducerEpoch"]
+        batch = wire.record_batch([(None, b"v" * 100)], producer_id, epoch, 0, transactional=True)
+        own = {"ProducerId": producer_id, "ProducerEpoch": epoch}
         data = [{"Name": topic, "PartitionData": [{"Index": p, "Records": batch} for p in range(partitions)]}]
         stage.ask_until_accepted("Produce", 12, TransactionalId=name, Acks=-1, TimeoutMs=120_000, TopicData=data)
         producer = stage.ask_until_accepted("EndTxn", 5, TransactionalId=name, Committed=True, **own)
@@ -75,7 +76,8 @@ def transaction(stage: Stage, partitions: int) -> Work:
 
 def filled_topic(stage: Stage, partitions: int) -> str:
     topic = stage.topic(partitions)
-    produce(topic, wire.record_batch([(None, b"v" * 100)], *stage.node.producer_id(), 0), partitions)(stage.connection)
+    producer_id, epoch = stage.node.producer_id()
+    produce(topic, wire.record_batch([(None, b"v" * 100)], producer_id, epoch, 0), partitions)(stage.connection)
     return topic
 
 
