@@ -12,6 +12,8 @@
 #include "protocol/wire/messages/config_record.h"
 #include "protocol/wire/messages/remove_topic_record.h"
 #include "replica/manager/directories/adoption.h"
+#include "replica/manager/lifecycle/log_opener.h"
+#include "replica/manager/lifecycle/log_reopener.h"
 
 namespace castellan::broker {
 namespace synced_records_test {
@@ -41,12 +43,13 @@ class SyncedRecords : public testing::Test {
     test_->pass(21s);
   }
 
-  void start(const image::Image& image) {
+  void start(const image::Image& image, bool holds_opens = false) {
     const auto use_held_workers = [this](Surroundings& surroundings) {
       surroundings.threads = [this](std::string_view /*kind*/, size_t /*number*/) { return &workers_; };
     };
     test_ = std::make_unique<TestBroker>(settings_, disk_, use_held_workers);
     test_->image = image;
+    workers_.is_held = holds_opens;
     test_->start();
   }
   void lose_power(const std::function<void(image::Image&)>& while_down = nullptr) {
@@ -57,9 +60,13 @@ class SyncedRecords : public testing::Test {
     if (while_down) while_down(image);
     start(image);
   }
+  void run_held_tasks() {
+    while (!workers_.tasks.empty())
+      for (const auto& task : std::exchange(workers_.tasks, {})) task();
+  }
   void release_workers() {
     workers_.is_held = false;
-    for (const auto& task : std::exchange(workers_.tasks, {})) task();
+    run_held_tasks();
     test_->loop.run();
   }
   void fail(Operation failing, const std::string& path_part, int error) {
@@ -116,6 +123,35 @@ TEST_F(SyncedRecords, a_power_failure_before_the_logs_are_open_keeps_the_claim) 
   test_->image = image;
   lose_power();
   EXPECT_EQ(claim(), (wire::SyncedRun{11, {}}));
+}
+
+TEST_F(SyncedRecords, a_record_behind_a_truncation_during_a_clean_start_waits_for_the_sync_of_that_truncation) {
+  test_->create_topic("opened-last", 1);
+  test_->broker->partitions().close(10);
+  start(std::exchange(test_, nullptr)->image, true);
+  run_held_tasks();
+  // The start does not end without the result of its last open.
+  const Task end_of_last_open = std::move(test_->loop.tasks.back());
+  test_->loop.tasks.pop_back();
+  test_->loop.run();
+  ASSERT_FALSE(test_->broker->partitions().opener().has_started());
+
+  TestBroker::must(test_->broker->partitions().reopener().truncate(partition(), 1));
+  test_->pass(10ms);
+  run_held_tasks();
+  test_->loop.run();
+  ASSERT_FALSE(partition().offline());
+  const Task flush = std::move(workers_.tasks.back());
+  workers_.tasks.pop_back();
+  release_workers();
+  end_of_last_open();
+  test_->pass(50ms);
+  const auto request = send(-1);
+  ASSERT_EQ(partition().log()->log_end_offset(), 2);
+  EXPECT_FALSE(request->answered());
+  flush();
+  test_->loop.run();
+  EXPECT_TRUE(request->answered());
 }
 
 TEST_F(SyncedRecords, only_acks_all_and_consumers_wait_for_the_disk) {
