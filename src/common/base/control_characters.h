@@ -30,7 +30,12 @@ inline bool is_control_character(std::string_view character) {
 // `kept` are not escaped.
 inline std::string escape_control_characters(std::string_view text, std::string_view kept = {}) {
   std::string out;
-  while (!text.empty()) {
+  out.reserve(text.size());
+  for (;;) {
+    const auto printable = std::ranges::find_if(text, [](uint8_t c) { return c < ' ' || c >= 0x7f; }) - text.begin();
+    out += text.substr(0, printable);
+    text.remove_prefix(printable);
+    if (text.empty()) return out;
     const std::string_view character = text.substr(0, std::max<size_t>(utf8_character_size(text), 1));
     text.remove_prefix(character.size());
     if (!is_control_character(character) || kept.contains(character)) {
@@ -40,7 +45,6 @@ inline std::string escape_control_characters(std::string_view text, std::string_
     for (const char c : character)
       out += c == '\n' ? "\\n" : c == '\r' ? "\\r" : c == '\t' ? "\\t" : fmt::format("\\x{:02x}", uint8_t(c));
   }
-  return out;
 }
 
 }  // namespace castellan

@@ -28,8 +28,9 @@ std::string without_middle(std::string_view text, size_t bytes_max) {
 
 std::string safe_log_text(std::string_view message) {
   // Shortened before it is escaped as well, which bounds the work.
-  const std::string escaped =
+  std::string escaped =
       escape_control_characters(without_middle(config::mask_secrets(message), 64 * message_bytes_max));
+  if (escaped.size() <= word_bytes_max) return escaped;
   std::string out;
   for (std::string_view rest = escaped; !rest.empty();) {
     const std::string_view word = rest.substr(0, std::min(rest.find(' '), rest.size() - 1) + 1);
