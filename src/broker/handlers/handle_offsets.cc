@@ -107,9 +107,10 @@ ErrorCode answer(store::ReplicaManager& partitions, Partition& partition, int64_
 }
 
 wire::ListOffsetsResponse list_offsets(Broker& broker, const Rights& rights, int16_t version, const wire::ListOffsetsRequest& body) {
-  std::map<std::pair<std::string, int32_t>, int> times;
+  std::map<std::string_view, std::map<int32_t, int>> times;
   for (const auto& topic : body.topics) {
-    for (const auto& asked : topic.partitions) ++times[{topic.name, asked.partition_index}];
+    auto& of_topic = times[topic.name];
+    for (const auto& asked : topic.partitions) ++of_topic[asked.partition_index];
   }
   wire::ListOffsetsResponse response;
   for (const auto& topic : body.topics) {
@@ -117,8 +118,9 @@ wire::ListOffsetsResponse list_offsets(Broker& broker, const Rights& rights, int
     topic_response.name = topic.name;
     // A replica sees offsets that are not committed, and can start work on a tiered partition.
     const bool allowed = body.replica_id == -1 ? allows_records(rights, AclOperation::DESCRIBE, topic.name) : rights.has(AclOperation::CLUSTER_ACTION);
+    auto& of_topic = times[topic.name];
     for (const auto& asked : topic.partitions) {
-      int& left = times[{topic.name, asked.partition_index}];
+      int& left = of_topic[asked.partition_index];
       if (left == 0) continue;  // a duplicate that has been refused
       auto& partition_response = topic_response.partitions.emplace_back();
       partition_response.partition_index = asked.partition_index;

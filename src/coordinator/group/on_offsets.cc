@@ -24,7 +24,7 @@ FetchedPartition fetched(int32_t partition, const OffsetAndMetadata* value, Erro
   result.partition_index = partition;
   result.committed_offset = value ? value->offset : -1;
   result.committed_leader_epoch = value ? value->leader_epoch : -1;
-  result.metadata = value ? value->metadata : "";
+  result.metadata.emplace(value ? std::string_view(value->metadata) : "");
   result.error_code = static_cast<int16_t>(error);
   return result;
 }
@@ -144,17 +144,25 @@ void Shard::on_offset_fetch(const Request& request, const OffsetFetch& fetch) {
         auto& answer = result.topics.emplace_back();
         answer.name = topic.name;
         answer.topic_id = topic.topic_id;
+        answer.partitions.reserve(topic.partition_indexes.size());
+        OffsetKey key{asked.group_id, topic.name, 0};
         for (const int32_t partition : topic.partition_indexes) {
-          const OffsetKey key{asked.group_id, topic.name, partition};
+          key.partition = partition;
           const auto value = is_known ? view.offset(key) : std::nullopt;
           answer.partitions.push_back(result_of(key, value && is_of_topic(*value, topic.topic_id) ? &*value : nullptr));
         }
       }
     } else if (is_known) {
-      for (const auto& [topic, partitions] : view.offsets_of(asked.group_id)) {
+      TopicOffsets copy;
+      for (const auto& [topic, partitions] : view.offsets_of(asked.group_id, copy)) {
         auto& answer = result.topics.emplace_back();
         answer.name = topic;
-        for (const auto& [partition, value] : partitions) answer.partitions.push_back(result_of({asked.group_id, topic, partition}, &value));
+        answer.partitions.reserve(partitions.size());
+        OffsetKey key{asked.group_id, topic, 0};
+        for (const auto& [partition, value] : partitions) {
+          key.partition = partition;
+          answer.partitions.push_back(result_of(key, &value));
+        }
       }
     }
     return result;

@@ -110,11 +110,13 @@ std::optional<OffsetAndMetadata> CommittedView::offset(const OffsetKey& key) con
   return value ? std::optional(*value) : std::nullopt;
 }
 
-TopicOffsets CommittedView::offsets_of(const std::string& group) const {
-  TopicOffsets offsets;
-  if (const TopicOffsets* now = state_.offsets().find_group(group)) offsets = *now;
+const TopicOffsets& CommittedView::offsets_of(const std::string& group, TopicOffsets& offsets) const {
+  const TopicOffsets* now = state_.offsets().find_group(group);
   const auto& changes = uncommitted_.offsets.entries();
-  for (auto at = changes.lower_bound({group, "", INT32_MIN}); at != changes.end() && at->first.group == group; at = changes.upper_bound(at->first)) {
+  auto at = changes.lower_bound({group, "", INT32_MIN});
+  if (now && (at == changes.end() || at->first.group != group)) return *now;
+  if (now) offsets = *now;
+  for (; at != changes.end() && at->first.group == group; at = changes.upper_bound(at->first)) {
     const OffsetKey& key = at->first;
     const auto& value = std::get<OffsetChange>(*at->second).previous;
     if (value) {

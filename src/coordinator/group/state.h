@@ -98,7 +98,8 @@ class CommittedView {
   // Ordered by id.
   std::vector<const Group*> groups() const;
   std::optional<OffsetAndMetadata> offset(const OffsetKey& key) const;
-  TopicOffsets offsets_of(const std::string& group) const;
+  // Builds them in `offsets`, which must be empty, only if the group has uncommitted changes.
+  const TopicOffsets& offsets_of(const std::string& group, TopicOffsets& offsets) const;
 
  private:
   const State& state_;

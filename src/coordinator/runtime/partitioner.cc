@@ -11,16 +11,16 @@ namespace {
 
 constexpr uint32_t replacement = 0xfffd;
 
-// Takes one code point off the front; a malformed byte is a replacement character of its own.
+// Takes one code point beyond ASCII off the front; a malformed byte is a replacement character of its own.
 uint32_t take_code_point(std::string_view& text) {
   const auto byte = [&](size_t i) { return static_cast<uint8_t>(text[i]); };
   const uint8_t first = byte(0);
-  const size_t length = first < 0x80 ? 1 : first >> 5 == 6 ? 2 : first >> 4 == 14 ? 3 : first >> 3 == 30 ? 4 : 0;
+  const size_t length = first >> 5 == 6 ? 2 : first >> 4 == 14 ? 3 : first >> 3 == 30 ? 4 : 0;
   if (length == 0 || length > text.size()) {
     text.remove_prefix(1);
     return replacement;
   }
-  uint32_t point = length == 1 ? first : first & (0x7f >> length);
+  uint32_t point = first & (0x7f >> length);
   for (size_t i = 1; i < length; ++i) {
     if ((byte(i) & 0xc0) != 0x80) {
       text.remove_prefix(1);
@@ -35,6 +35,11 @@ uint32_t take_code_point(std::string_view& text) {
 template <class Visit>
 void for_each_code_unit(std::string_view text, Visit visit) {
   while (!text.empty()) {
+    if (static_cast<uint8_t>(text.front()) < 0x80) {
+      visit(static_cast<uint8_t>(text.front()));
+      text.remove_prefix(1);
+      continue;
+    }
     const uint32_t point = take_code_point(text);
     if (point >= 0x10000) {
       visit(0xd800 + ((point - 0x10000) >> 10));
