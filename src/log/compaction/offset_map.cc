@@ -42,7 +42,8 @@ OffsetMap::Slot OffsetMap::hash(BytesView key) const {
 }
 
 size_t OffsetMap::place(const Slot& key) const {
-  size_t at = key.high % slots_.size();
+  // The product spreads the hashes as evenly as a remainder does, without a division.
+  size_t at = static_cast<size_t>(static_cast<unsigned __int128>(key.high) * slots_.size() >> 64);
   while (slots_[at].offset >= 0 && (slots_[at].high != key.high || slots_[at].low != key.low)) at = at + 1 == slots_.size() ? 0 : at + 1;
   return at;
 }
