@@ -123,7 +123,8 @@ Result<FlushTask> Log::begin_close() {
   if (folder().sync_failed()) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "a sync of {} has failed", folder().directory());
   TRY_VOID(cleaner_.finish_pending_swap());
   const bool is_all_remote = local_.has_remote_prefix() && log_end_offset() == parts_.segments.first_offset();
-  if (is_all_remote ? !must_keep_snapshot(parts_, log_end_offset()) : !parts_.snapshots.exists(log_end_offset())) parts_.is_unchanged_since_clean_stop = false;
+  if (parts_.is_unchanged_since_clean_stop)
+    parts_.is_unchanged_since_clean_stop = is_all_remote ? must_keep_snapshot(parts_, log_end_offset()) : parts_.snapshots.exists(log_end_offset());
   if (parts_.is_unchanged_since_clean_stop) {
     parts_.epochs.mark_written();  // An epoch without records is nothing that anybody asks for.
     return begin_flush();
