@@ -17,6 +17,13 @@ Buffer copy(BytesView bytes, size_t capacity) {
   buffer.set_size(bytes.size());
   return buffer;
 }
+
+// Makes room for the next read behind the start of a frame. The frame's length, if it is there, has been found good.
+void make_room_for_frame(Buffer& buffer, size_t first_read) {
+  if (buffer.size() < frame_length_bytes) return buffer.reserve(first_read);
+  const size_t whole = frame_length_bytes + load_big_endian<uint32_t>(buffer.data());
+  buffer.reserve(std::min(whole, std::max(frame_growth_bytes, 2 * buffer.size())));
+}
 }  // namespace
 
 std::span<uint8_t> FrameBuffer::room() {

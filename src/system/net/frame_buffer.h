@@ -28,13 +28,6 @@ constexpr size_t first_read_bytes = 4096;
 constexpr size_t small_read_bytes = 1024;
 constexpr size_t frame_growth_bytes = 256 << 10;
 
-// Room for the next read behind the start of a frame. The frame's length, if it is there, has been found good.
-inline void make_room_for_frame(Buffer& buffer, size_t first_read) {
-  if (buffer.size() < frame_length_bytes) return buffer.reserve(first_read);
-  const size_t whole = frame_length_bytes + load_big_endian<uint32_t>(buffer.data());
-  buffer.reserve(std::min(whole, std::max(frame_growth_bytes, 2 * buffer.size())));
-}
-
 class FrameBuffer {
  public:
   // From the first byte of the next frame, its length, on.

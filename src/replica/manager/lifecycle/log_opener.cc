@@ -156,11 +156,12 @@ void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDi
 }
 
 Result<void> LogOpener::note_loss(Partition& partition, const image::Partition& metadata, const log::Log& log) {
-  const log::OffsetsByPartition& synced = logs_.directories().by_path(partition.directory())->state->recovery_points;
+  const log::LogDirectory& directory = *logs_.directories().by_path(partition.directory())->state;
+  const log::OffsetsByPartition& synced = directory.recovery_points;
   const auto entry = synced.find(partition.topic_partition());
   const bool lacks_synced =
       partition.log_id().number == 0 && entry != synced.end() && log.log_end_offset() < entry->second;
-  if (lacks_synced && logs_.directories().by_path(partition.directory())->state->clean_shutdown())
+  if (lacks_synced && directory.clean_shutdown())
     log_lost_offsets(partition, metadata, log.log_end_offset(), entry->second);
   if (!lacks_synced && log.lost_end() == 0 && !partition.replica().is_incomplete()) return {};
   note_state(metadata, FolderState::records_lost);
