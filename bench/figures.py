@@ -15,7 +15,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from results import add_row
+from results import VARIANT, add_row
 from warm_up import compilers
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -39,7 +39,7 @@ def plot(name, *panels):
 
     A comparison of two builds has a picture of its own, so that tables.py does not publish it."""
     folder = ROOT / "build" / "bench"
-    picture = folder / f"{'-'.join([name, *['panel'] * bool(panels), *['baseline'] * (OTHER == 'baseline')])}.svg"
+    picture = folder / f"{'-'.join([name, *['panel'] * bool(panels), *['baseline'] * (OTHER == 'baseline'), *VARIANT])}.svg"
     python = DEBIAN_PYTHON if DEBIAN_PYTHON.exists() else sys.executable
     if subprocess.run([python, ROOT / "bench" / f"{name}_plot.py", folder / f"{name}.json", picture, *panels]).returncode:
         return False

@@ -12,6 +12,8 @@ from pathlib import Path
 from typing import Any
 
 FOLDER = Path(__file__).resolve().parents[1] / "build" / "bench" / "results"
+# The results and plots of a run without syncs have names of their own.
+VARIANT = ["unsynced"] if os.environ.get("BENCH_SYNCS") == "0" else []
 
 _rows: list[dict[str, Any]] = []
 
@@ -35,7 +37,7 @@ def add_row(question: str, unit: str, values: dict[str, float], short_of_cpu: tu
     settings = [f"{name}={value}" for name, value in sorted(os.environ.items()) if name.startswith("BENCH_")]
     command = " ".join([*settings, f"bench/{script.name}", *arguments])
     FOLDER.mkdir(parents=True, exist_ok=True)
-    path = FOLDER / f"{'-'.join([script.stem, *arguments])}.json"
+    path = FOLDER / f"{'-'.join([script.stem, *arguments, *VARIANT])}.json"
     path.write_text(json.dumps({"origin": origin(), "command": command, "rows": _rows}, indent=1))
 
 

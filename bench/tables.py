@@ -5,7 +5,7 @@
 
 It replaces the text between <!-- table NAME --> and <!-- end -->. NAME is a file of build/bench/results, "headlines" or
 "origin". It changes nothing unless all these results exist, and come from one commit and one machine.
-labels.py has the labels of the rows.
+The headlines also need a run with BENCH_SYNCS=0. labels.py has the labels of the rows.
 """
 
 import json
@@ -21,7 +21,7 @@ Row = dict[str, Any]
 
 PAGES = ("README.md", "bench/README.md")
 REGION = re.compile(r"(?s)<!-- table (\S+) -->.*?<!-- end -->")
-COLUMNS = {"kafka": "Apache Kafka 4.4", "castellan": "Castellan"}
+COLUMNS = {"kafka": "Apache Kafka 4.4", "castellan": "Castellan", "unsynced": "Castellan without syncs"}
 # The picture below a table: its description, its link from that page, and thereby its file in build/bench.
 PLOTS = {
     "headlines": ("Latency against rate for keyed records in small batches", "bench/keyed-panel.svg"),
@@ -93,13 +93,22 @@ class Results:
             sys.exit(f"{path} is from {result['origin']}, and keyed.json from {self.origin}. Run the older one again.")
         return result
 
-    def headline(self, name: str, question: str, label: str) -> tuple[str, Row]:
+    def find_row(self, name: str, question: str) -> Row:
+        """Returns the first row that matches the pattern `question`."""
         rows = self.read(name)["rows"]
         is_cold = any(row["question"].endswith("warm-up cut short") for row in rows)
         for row in rows:
-            if found := re.fullmatch(question, row["question"]):
-                return with_unit(found.expand(label), row["unit"]), {**row, "is_cold": is_cold}
+            if re.fullmatch(question, row["question"]):
+                return {**row, "is_cold": is_cold}
         sys.exit(f"{name}.json lacks '{question}'. Run the whole benchmark again.")
+
+    def headline(self, name: str, question: str, label: str) -> tuple[str, Row]:
+        """Returns a label, and its row with Castellan's figure of the run without syncs."""
+        row = self.find_row(name, question)
+        unsynced = self.find_row(f"{name}-unsynced", re.escape(row["question"]))
+        row["values"]["unsynced"] = unsynced["values"]["castellan"]
+        row["short_of_cpu"] += ["unsynced"] if "castellan" in unsynced["short_of_cpu"] else []
+        return with_unit(re.sub(question, label, row["question"], count=1), row["unit"]), row
 
     def picture(self, name: str) -> str:
         if name not in PLOTS:

@@ -47,19 +47,26 @@ class Tables(unittest.TestCase):
         self.assertNotIn("old", page)
         self.assertIn("commit abc", (self.top / "README.md").read_text())
 
-    def test_a_headline_names_its_rate_its_cores_and_a_cold_jvm(self):
-        self.store("keyed", "abc", "100 partitions, keys: p99 at 2,000 records/s")
+    def test_a_headline_names_its_rate_its_cores_a_cold_jvm_and_the_figure_without_syncs(self):
         crashes = ("kill -9 of a leader to the next write", "kill -9 of the active controller to a new topic")
-        self.store("replication", "abc", "produced, acks=all", *crashes, "JIT compilers' share, warm-up cut short")
-        self.store("distance", "abc", "librdkafka, keys, round trip 10 ms")
-        self.store("start", "abc", "first start")
-        self.store("idle", "abc", "resident memory")
+        questions = {
+            "keyed": ["100 partitions, keys: p99 at 2,000 records/s"],
+            "replication": ["produced, acks=all", *crashes, "JIT compilers' share, warm-up cut short"],
+            "distance": ["librdkafka, keys, round trip 10 ms"],
+            "start": ["first start"],
+            "idle": ["resident memory"],
+        }
+        for name, texts in questions.items():
+            self.store(name, "abc", *texts)
+            self.store_figures(f"{name}-unsynced", *((text, {"castellan": 7}) for text in texts))
         (self.top / "build/bench/keyed-panel.svg").touch()
         self.assertEqual(self.write_table("headlines").stderr, "")
         page = (self.top / "bench/README.md").read_text()
-        self.assertIn("| Servers and clients on 2 cores |", page)
-        self.assertRegex(page, r"\| p99 .* at 2,000 keyed records/s.* \| 12,300 \(short of CPU\) \| 0.05 \|")
+        self.assertIn("| Servers and clients on 2 cores | Apache Kafka 4.4 | Castellan | Castellan without syncs", page)
+        self.assertRegex(page, r"\| p99 .* at 2,000 keyed records/s.* \| 12,300 \(short of CPU\) \| 0.05 \| 7 \|")
         self.assertRegex(page, r"\| Large batches .* \| 12,300 \(short of CPU, warm-up cut short\) \| 0.05 \|")
+        self.store("keyed-unsynced", "abc", "100 partitions, keys: p99 at 4,000 records/s")
+        self.assertIn("keyed-unsynced.json lacks", self.write_table("headlines").stderr)
 
     def test_a_figure_that_a_script_reports_twice_stands_once(self):
         alone = ("CPU time of a record with 3,000 partitions", {"castellan": 2})
