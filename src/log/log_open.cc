@@ -34,6 +34,9 @@ Result<void> Log::recover(const OpenOptions& options) {
   OpenOptions marked = options;
   marked.log_start_offset = std::max(options.log_start_offset, marked_start);
   TRY(Findings findings, survey(parts_, entries, options.now));
+  // No stop has closed this folder. It may have crashed in another directory, or an open may have failed in its replay.
+  if (!findings.moved_entries.empty() && std::exchange(marked.clean_shutdown, false))
+    marked.has_unsynced_truncation = true;
   TRY_VOID(set_superseded_segments_aside(parts_, marked, findings));
   const Plan plan = decide(findings, marked, config());
   Recovery recovery(parts_, marked, findings, plan);

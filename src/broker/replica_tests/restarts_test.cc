@@ -86,6 +86,54 @@ TEST(Restarts, checkpoint_entries_that_apache_kafka_has_moved_with_their_folder_
   EXPECT_EQ(node.partition().log()->log_start_offset(), 9);
 }
 
+// Kills the broker after five records, and moves their folder into a directory that was shut down cleanly. The broker
+// then starts, and cannot open that folder.
+void move_crashed_folder_and_fail_its_open(TwoDirectories& node, bool loses_power) {
+  const std::string mark = "/b/.kafka_cleanshutdown";
+  const auto first_image = node.stop();
+  const Bytes clean = node.disk->read_file(mark, 4096).value();
+  node.start(first_image);
+  node.create_topic(2, 0);
+  node.test->pass(std::chrono::seconds(21));
+  for (int i = 0; i < 3; ++i) node.test->produce("t", node.test->clock.wall().milliseconds);
+  const auto image = node.stop(false);
+  TestBroker::must(node.disk->sync_directory("/"));
+  if (loses_power) node.disk->crash();
+  TestBroker::must(node.disk->replace_file(mark, clean));
+  TestBroker::must(node.disk->rename("/a/t-0", "/b/t-0"));
+  for (const auto* directory : {"/a", "/b"}) TestBroker::must(node.disk->sync_directory(directory));
+  node.disk->fail_when([](Operation operation, const std::string& path) {
+    const bool fails = operation == Operation::open && path.starts_with("/b/t-0/") && path.ends_with(".log");
+    return fails ? std::optional(EMFILE) : std::nullopt;
+  });
+  node.start(image);
+}
+
+TEST(Restarts, a_stop_before_the_replay_of_a_moved_folder_loses_no_record) {
+  TwoDirectories node;
+  move_crashed_folder_and_fail_its_open(node, true);
+  ASSERT_TRUE(node.partition().offline());
+  const auto image = node.stop();
+  node.disk->fail_when(nullptr);
+  node.start(image);
+  EXPECT_EQ(node.partition().log()->log_end_offset(), 5);
+}
+
+TEST(Restarts, a_crashed_folder_is_synced_before_the_file_with_its_entries_is_removed) {
+  TwoDirectories node;
+  move_crashed_folder_and_fail_its_open(node, false);
+  for (int i = 0; i < 30; ++i) node.test->pass(std::chrono::seconds(1));
+  ASSERT_TRUE(node.partition().offline());
+  ASSERT_FALSE(node.test->broker->partitions().logs().journals().has_entries(node.partition().id()));
+  node.disk->fail_when(nullptr);
+  node.test->pass(std::chrono::seconds(3));
+  ASSERT_FALSE(node.partition().offline());
+  const auto image = node.stop(false);
+  node.disk->crash();
+  node.start(image);
+  EXPECT_EQ(values_of(node.test->call<wire::FetchResponse>(fetch("t", 0, 0, 0), 12)).size(), 5U);
+}
+
 TEST(Restarts, checkpoint_entries_without_a_folder_are_dropped) {
   TwoDirectories node;
   node.create_topic(1, 0);

@@ -137,6 +137,7 @@ TEST_F(SyncedRecords, a_record_behind_a_truncation_during_a_clean_start_waits_fo
   ASSERT_FALSE(test_->broker->partitions().opener().has_started());
 
   TestBroker::must(test_->broker->partitions().reopener().truncate(partition(), 1));
+  ASSERT_TRUE(partition().offline());
   test_->pass(10ms);
   run_held_tasks();
   test_->loop.run();

@@ -23,10 +23,11 @@ constexpr size_t synced_together_from = 8;
 // So many logs are closed with one sync. Their tasks take memory meanwhile.
 constexpr size_t closed_together = 2000;
 
-// Of an offline partition: its folder there has changed since a shutdown was last clean.
-bool needs_recovery(const Partition& partition, const LogDirectories::Directory& directory, const io::FileSystem& files) {
+// Of an offline partition: its folder there has changed since a shutdown was last clean, or the journal there has not been replayed.
+bool needs_recovery(const Partition& partition, const LogDirectories::Directory& directory, const io::FileSystem& files, const Journals& journals) {
   if (partition.log_id().number != 0) return partition.directory() == directory.path;
-  return !directory.state->clean_shutdown() && files.is_directory(directory.state->folder_path(partition.topic_partition()));
+  return journals.has_entries_of_crash(partition.id(), directory) ||
+         (!directory.state->clean_shutdown() && files.is_directory(directory.state->folder_path(partition.topic_partition())));
 }
 
 }  // namespace
@@ -95,7 +96,7 @@ void ReplicaManager::close(int64_t broker_epoch) {
     std::vector<Partition*> open;
     for (const auto& [id, partition] : all()) {
       if (partition->directory() == directory->path && partition->log()) open.push_back(partition.get());
-      if (partition->log() || !needs_recovery(*partition, *directory, context_.files)) continue;
+      if (partition->log() || !needs_recovery(*partition, *directory, context_.files, logs_.journals())) continue;
       spdlog::warn("{} is offline, so the next start recovers the logs of {}", partition->name(), directory->path);
       clean = false;
     }

@@ -140,13 +140,15 @@ bool Journals::has_entries(const TopicIdPartition& id) const {
       journals_, [&id](const OpenJournal& open) { return open.directory->online() && open.journal->has_entries(id); });
 }
 
+bool Journals::has_entries_of_crash(const TopicIdPartition& id, const LogDirectories::Directory& directory) const {
+  return std::ranges::any_of(journals_, [&](const OpenJournal& open) {
+    return open.directory == &directory && directory.online() && !directory.state->clean_shutdown() &&
+           open.journal->has_entries(id);
+  });
+}
+
 void Journals::add_entries_to(log::OpenOptions& options, const Partition& partition) const {
   options.journal = has_entries(partition.id()) ? reader(partition.id(), partition.directory()) : nullptr;
-  // An operator may have moved the folder here from a directory that was not shut down.
-  options.clean_shutdown &= std::ranges::none_of(journals_, [&partition](const OpenJournal& open) {
-    return open.directory->online() && !open.directory->state->clean_shutdown() &&
-           open.journal->has_entries(partition.id());
-  });
   options.is_journal_damaged = std::ranges::any_of(journals_, [&partition](const OpenJournal& open) {
     return open.is_damaged && open.directory->path == partition.directory();
   });

@@ -34,6 +34,9 @@ class Journals {
   log::Journal* of(std::string_view directory);
 
   bool has_entries(const TopicIdPartition& id) const;
+  // Returns whether `directory` was not shut down cleanly, and has entries of the partition. Before its first open, the
+  // partition's folder is then as a crash has left it, wherever an operator has moved it.
+  bool has_entries_of_crash(const TopicIdPartition& id, const LogDirectories::Directory& directory) const;
   // Lets an open of the partition's log replay its entries.
   void add_entries_to(log::OpenOptions& options, const Partition& partition) const;
   // Returns a function for any thread. It reads the entries of that directory first.

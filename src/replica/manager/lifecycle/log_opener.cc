@@ -117,6 +117,11 @@ void LogOpener::note_state(const image::Partition& metadata, FolderState state) 
 log::OpenOptions LogOpener::open_options(const LogDirectories::Directory& directory, const Partition& partition,
                                          const image::Partition& metadata) const {
   auto options = directory.state->open_options(partition.topic_partition(), context_.now().wall);
+  // The directory's mark covers only a folder that the last stop has closed there, and that has not been open since.
+  options.clean_shutdown &=
+      partition.log_id().number == 0 && std::ranges::none_of(logs_.directories().all(), [&](const auto& any) {
+        return logs_.journals().has_entries_of_crash(partition.id(), *any);
+      });
   // Only with no other replica: what a follower lacks at its end it fetches, and a gap there would part it from its
   // leader.
   if (metadata.replicas().size() <= 1) options.known_end = std::max(options.recovery_point, options.high_watermark);
@@ -134,17 +139,16 @@ void LogOpener::place(Partition& partition, LogDirectories::Directory& directory
   partition.set_directory(directory.path);
 }
 
-void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory) {
+void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory,
+                      bool is_clean) {
   partitions_.check_claimed(partition);
   CHECK(partition.offline(), "{} has a log already", partition.name());
   place(partition, directory);
-  // A follower may truncate and reopen its log while the start waits for other logs.
-  const bool is_first_open = partition.log_id().number == 0 && !has_started();
   if (partition.set_log(context_.now().monotonic, std::move(log), directory.path).has_recovered) {
     logging::server.info("{} is online again", partition.name());
     context_.metrics.log_recoveries.add();
   }
-  partitions_.flusher().on_opened(partition, directory.state->clean_shutdown() && is_first_open);
+  partitions_.flusher().on_opened(partition, is_clean && !has_started());
   partitions_.collect_removals(partition);
   partitions_.note_damage(partition);
   partitions_.lower_checkpoints(partition);
@@ -206,7 +210,7 @@ Result<void> LogOpener::create(Partition& partition, LogDirectories::Directory& 
     auto made = logs_.create_log(partition, *directory, state, partitions_.log_config_of(partition));
     if (made) {
       if (state != FolderState::whole) sync_folder_later(context_, partition, (*made)->folder().directory());
-      serve(partition, std::move(*made), *directory);
+      serve(partition, std::move(*made), *directory, false);
       return {};
     }
     last = made.error();

@@ -28,8 +28,8 @@ class LogOpener {
   // Stores the state records_lost if `log` has lost its end. After an error the log must not serve, because that would
   // lower the checkpoints which show the loss.
   Result<void> note_loss(Partition& partition, const image::Partition& metadata, const log::Log& log);
-  // Hands an open log to the partition.
-  void serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory);
+  // Hands an open log to the partition. `is_clean`: it was opened as a clean shutdown has left it.
+  void serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory, bool is_clean);
   // Returns why this broker cannot serve a topic with these settings.
   std::optional<std::string> why_not_served(const Partition& partition) const;
 

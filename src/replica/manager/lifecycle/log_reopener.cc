@@ -229,7 +229,7 @@ bool LogReopener::on_reopened(Partition& partition, std::unique_ptr<log::Log> lo
   }
   if (reopening.log) partition.repairs().damage_noted = reopening.options.known_damage.size();
   log->set_config(partitions_.log_config_of(partition));
-  partitions_.opener().serve(partition, std::move(log), *directory);
+  partitions_.opener().serve(partition, std::move(log), *directory, reopening.options.clean_shutdown);
   resume_serving(partition);
   return true;
 }
