@@ -20,6 +20,10 @@ TEST(ClusterRun, seeds_that_have_failed_the_check_of_durability_pass) {
     EXPECT_FALSE(run_seed({.seed = seed, .profile = Profile::cluster}).violation) << seed;
 }
 
+TEST(ClusterRun, controllers_that_run_on_an_old_copy_may_repeat_a_leader_epoch) {
+  EXPECT_FALSE(run_seed({.seed = 50429388, .profile = Profile::cluster}).violation);
+}
+
 TEST(ClusterRun, a_seed_repeats_line_for_line_and_a_trace_does_not_change_it) {
   for (const auto& [profile, seed] : {std::pair(Profile::cluster, 1U), {Profile::cluster, 2U}, {Profile::tiered, 1U}}) {
     std::array<std::vector<std::string>, 2> lines;

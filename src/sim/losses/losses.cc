@@ -98,6 +98,7 @@ class LossRun {
     restore_controllers(environment_, cluster_, std::move(copies));
     if (random_.chance(0.4)) {
       has_served_under_old_copy_ = true;
+      lose_leader_epochs(environment_, *copied);
       workloads_.short_producers.excuse_repeated_ids(true);
       for (const auto& controller : cluster_.controllers) controller->start();
       bring_back_all_but(&late);

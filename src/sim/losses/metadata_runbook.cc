@@ -19,16 +19,6 @@ const LogMirror& metadata_log_of(Node& node) {
   return node.disk().log();
 }
 
-// Elections from `copied` on may be repeated with another winner.
-void lose_leader_epochs(Environment& environment, const image::Image& copied) {
-  std::map<std::string, int32_t> last_known;
-  for (const auto& [id, topic] : copied.topics.by_id) {
-    for (const auto& [index, partition] : topic.partitions)
-      last_known[TopicPartition{topic.name, index}.text()] = partition.leader_epoch().value;
-  }
-  environment.segment_writes.lose_epochs(last_known);
-}
-
 // Ends a node that is contradicted. `broker` is null for a controller.
 void end_node(Environment& environment, Node& node, BrokerMachine* broker, Refusal refusal) {
   const std::string message = node.fatal();
@@ -106,6 +96,15 @@ void restore_controllers(Environment& environment, Cluster& cluster, ControllerC
     node.kill();
     node.mount(std::move(copies.volumes[index]));
   }
+}
+
+void lose_leader_epochs(Environment& environment, const image::Image& copied) {
+  std::map<std::string, int32_t> last_known;
+  for (const auto& [id, topic] : copied.topics.by_id) {
+    for (const auto& [index, partition] : topic.partitions)
+      last_known[TopicPartition{topic.name, index}.text()] = partition.leader_epoch().value;
+  }
+  environment.segment_writes.lose_epochs(last_known);
 }
 
 void end_contradicted_nodes(Environment& environment, Cluster& cluster, Refusal refusal) {

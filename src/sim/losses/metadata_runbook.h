@@ -21,6 +21,8 @@ ControllerCopies copy_controllers(Cluster& cluster);
 bool has_later_change(Node& node, const ControllerCopies& copies);
 // Kills the controllers, and gives them the copies. They stay down.
 void restore_controllers(Environment& environment, Cluster& cluster, ControllerCopies copies);
+// Tells the checker that the elections after `copied` may be repeated with another winner.
+void lose_leader_epochs(Environment& environment, const image::Image& copied);
 
 // What the operator does about a node that has changes which the leader lacks.
 enum class Refusal : uint8_t { wait, drop_metadata };
