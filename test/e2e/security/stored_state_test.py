@@ -54,7 +54,9 @@ class StoredState(unittest.TestCase):
 
         self.assertEqual(self.client.create_topic("t"), TOPIC_ALREADY_EXISTS)
         self.assertEqual(self.commit("old"), {0})
-        self.assertEqual(self.client.produce("t", 0, wire.record_batch([(None, b"v")], *producer, 0)), (0, 0))
+        # The limit counts all memory in use, so passing work can fill the margin that running producers have.
+        batch = wire.record_batch([(None, b"v")], *producer, 0)
+        wait_until(lambda: self.client.produce("t", 0, batch) == (0, 0), 30, "a running producer may write")
 
         deleted = ask(self.client, "DeleteGroups", 2, GroupsNames=groups[::2])
         self.assertEqual({result["ErrorCode"] for result in deleted["Results"]}, {0})
